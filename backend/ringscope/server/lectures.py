@@ -13,7 +13,7 @@ import msgspec
 from ringscope.analysis.lessons.forms import QuizQuestion
 from ringscope.server.ids import new_code
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import conflict, invalid, not_found, too_many
+from ringscope.server.problems import conflict, invalid, not_found
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.lecture_storage import LectureStorage, StoredLecture, StoredPoll
 
@@ -172,7 +172,7 @@ class Lectures:
             raise invalid(f"the choice must be between 0 and {choices - 1}, not {choice}")
         is_new = not self._storage.votes_of(lecture.code, phone)
         if is_new and self._storage.voters(lecture.code) >= max_phones:
-            raise too_many(
+            raise invalid(
                 f"{max_phones} phones have already voted, which is this server's limit", "too-large"
             )
         self._storage.save_vote(lecture.code, phone, poll, choice)
@@ -200,9 +200,7 @@ class Lectures:
         if sum(choice.right for choice in question.choices) != 1:
             raise invalid("exactly one choice of a question must be right")
         if len(lecture.polls) >= self._limits.polls:
-            raise too_many(
-                f"a lecture can have at most {self._limits.polls} questions", "too-large"
-            )
+            raise invalid(f"a lecture can have at most {self._limits.polls} questions", "too-large")
         lecture.polls.append(StoredPoll(scene, question))
         return len(lecture.polls) - 1
 

@@ -5,7 +5,7 @@ from dataclasses import dataclass
 
 from ringscope.actions.action import Action
 from ringscope.checking.course.official import MAX_MEMBERSHIP_PEERS
-from ringscope.server.problems import as_invalid, invalid, too_many
+from ringscope.server.problems import as_invalid, invalid
 from ringscope.simulation.faults.peers import Join
 from ringscope.simulation.faults.registry import VERBS
 from ringscope.simulation.inputs import RunInputs
@@ -203,7 +203,7 @@ class ServerLimits:
         """
         lines = [line] if isinstance(line, str) else line
         if len(inputs.lines) + len(lines) > self.actions:
-            raise too_many(f"a run can have at most {self.actions} injected actions", "too-large")
+            raise invalid(f"a run can have at most {self.actions} injected actions", "too-large")
         with as_invalid(ScenarioError, "invalid-action"):
             actions = list(parse_all_injected(lines, tick, inputs.scenario, inputs.actions))
             # In a file, an argument outside the allowed choices only causes a warning. A client
@@ -212,10 +212,10 @@ class ServerLimits:
                 inputs.scenario.capabilities.check_choices(action)
             check_added(inputs.scenario, inputs.seed, inputs.actions, actions)
         if any(isinstance(action, Join) and action.peer > self.peers for action in actions):
-            raise too_many(f"a run on this server can have at most {self.peers} peers", "too-large")
+            raise invalid(f"a run on this server can have at most {self.peers} peers", "too-large")
         size = len(inputs.conf.encode()) + len("\n".join(map(str, actions)).encode())
         if size + _COMMENT_BYTES > MAX_FILE:
-            raise too_many(
+            raise invalid(
                 f"the run's .conf file would be larger than the limit of {MAX_FILE} bytes",
                 "too-large",
             )

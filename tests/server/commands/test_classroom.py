@@ -69,9 +69,9 @@ def test_impossible_votes_and_questions_are_refused(tmp_path: Path) -> None:
         assert "choice must be between 0 and 1" in vote(client, lecture, GUEST, 2)["detail"]
         assert "random key" in vote(client, lecture, {}, 0)["detail"]
         statuses = [vote(client, lecture, who, 0).get("status") for who in (GUEST, OTHER, GUEST)]
-        assert statuses == [None, 429, None]
+        assert statuses == [None, 422, None]
         assert show(client, lecture, question=QUESTION | {"choices": []})["status"] == 422
-        assert show(client, lecture, scene=1)["status"] == 429
+        assert show(client, lecture, scene=1)["status"] == 422
         assert vote(client, "/api/lectures/none", GUEST, 0)["status"] == 404
 
 

@@ -270,7 +270,7 @@ BAD = [
     ("POST", "/api/grade", {"json": {"seed": 2**53}}, 400),
     ("POST", "/api/grade", {"data": "[" * 100_000, "content_type": "application/json"}, 400),
     ("POST", "/api/grade?seed=1&seeds=2", {}, 422),
-    ("POST", "/api/grade?seeds=1-100000", {}, 429),
+    ("POST", "/api/grade?seeds=1-100000", {}, 422),
     ("POST", "/api/grade", {"json": {"scenarios": [{"name": "x", "text": "?"}]}}, 422),
     ("POST", "/api/grade?wait=-1", {}, 400),
     ("POST", "/api/grade", {"json": {"scenarios": 3}}, 400),

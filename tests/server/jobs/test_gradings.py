@@ -98,7 +98,7 @@ def test_an_invalid_grading_is_rejected(
     client: FlaskClient, body: dict[str, Any], reason: str
 ) -> None:
     answer = client.post("/api/grade", json=body)
-    assert answer.status_code in (400, 422, 429)
+    assert answer.status_code in (400, 422)
     assert reason in answer.text
 
 

@@ -82,7 +82,9 @@ def json_body(request: Request) -> dict[str, Any]:
         raise _unsupported("Send JSON, with the header Content-Type: application/json.")
     try:
         fields = _json.decode(_decoded(content(request), request.mimetype_params))
-    except (msgspec.DecodeError, IntakeError, UnicodeError, RecursionError) as error:
+    except RecursionError:
+        raise bad_request("the body is nested too deeply; send a flat JSON object") from None
+    except (msgspec.DecodeError, IntakeError, UnicodeError) as error:
         raise bad_request(f"the body is not JSON: {error}") from None
     if not isinstance(fields, dict):
         raise bad_request("the body is not a JSON object")

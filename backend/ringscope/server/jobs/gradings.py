@@ -26,7 +26,7 @@ from ringscope.server.jobs.suites import (
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import MAX_WEB_SEED, ServerLimits
-from ringscope.server.problems import invalid, not_found, too_many
+from ringscope.server.problems import invalid, not_found
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.wire.gradings import Grading
@@ -140,7 +140,7 @@ class GradingJobs(Jobs[Grading]):
         cells = _plan_cells(scenarios, seeds)
         runs = sum(cell.last_seed - cell.first_seed + 1 for cell in cells)
         if runs > self._limits.grade_cells:
-            raise too_many(
+            raise invalid(
                 f"this grading needs {runs} runs (scenarios times nodes times seeds), but this "
                 f"server allows at most {self._limits.grade_cells}; use `ringscope grade` for "
                 "larger gradings",
@@ -236,9 +236,9 @@ class GradingJobs(Jobs[Grading]):
     def check_count(self, scenarios: int, nodes: int = 1) -> None:
         """Raise `ProblemError` if there are too many scenarios or nodes for one grading."""
         if scenarios > (limit := self._limits.grade_files):
-            raise too_many(f"a grading can have at most {limit} scenarios", "too-large")
+            raise invalid(f"a grading can have at most {limit} scenarios", "too-large")
         if nodes > (limit := self._limits.grade_nodes):
-            raise too_many(f"a grading can have at most {limit} nodes", "too-large")
+            raise invalid(f"a grading can have at most {limit} nodes", "too-large")
 
     def default_wait(self, grading: Grading) -> float:
         """Return the default number of seconds for which a request waits for `grading` to end.

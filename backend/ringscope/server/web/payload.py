@@ -47,7 +47,9 @@ def parse_texts(texts: Mapping[str, Sequence[str]], kind: type[msgspec.Struct]) 
             raise bad_request(f"{name}: the value {error}") from None
         except msgspec.ValidationError as error:
             raise bad_request(_describe(f"{error} - at `$.{name}`")) from None
-        except msgspec.DecodeError, RecursionError:
+        except RecursionError:
+            raise bad_request(f"{name}: the value is nested too deeply") from None
+        except msgspec.DecodeError:
             raise bad_request(f"{name}: the value is not valid JSON") from None
     return values
 
