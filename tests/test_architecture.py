@@ -246,10 +246,10 @@ def test_only_the_system_package_checks_the_operating_system() -> None:
     assert [module for module in asking if not module.startswith(SYSTEM)] == []
 
 
-def test_system_package_imports_only_the_standard_library_and_filelock() -> None:
+def test_system_package_imports_only_the_standard_library_filelock_and_psutil() -> None:
     others = {name for module in MODULES if module.startswith(SYSTEM) for name in imported(module)}
     packages = {name.split(".")[0] for name in others} - sys.stdlib_module_names
-    assert packages == {"filelock", "ringscope"}
+    assert packages == {"filelock", "psutil", "ringscope"}
 
 
 def test_only_one_server_module_imports_eventlet() -> None:

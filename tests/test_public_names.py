@@ -125,7 +125,7 @@ OPTIONS = {
         tests time""",
     "bench": "against document json only reference repeat seed",
     "debug": "at debugger membership message node out peer seed tick",
-    "export": "format from membership node out seed to",
+    "export": "format from membership node out seed to with-code",
     "grade": "dask jobs json membership node seed seeds table",
     "grade-log": "attempt column conf corrections edition format jobs kind out roster rubric",
     "grade-program": """attempt book column corrections count edition format jobs keep kind language

@@ -232,6 +232,9 @@ def writes_a_node(page: Page, source: str) -> str:
     press(page, "Share")
     link = page.get_by_role("dialog").get_by_role("textbox").first
     expect(link).to_have_value(re.compile("/course/play/#"))
+    without_code = link.input_value()
+    page.get_by_label("Include my code").check()
+    expect(link).not_to_have_value(without_code)
     found = link.input_value()
     page.keyboard.press("Escape")
     return found

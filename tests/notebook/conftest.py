@@ -45,6 +45,8 @@ class FakeServer:
 
     port = 5000
     url = "http://server.example"
+    login = ""
+    client = Client(port)
 
     def __init__(self, folder):
         self.folder = folder

@@ -6,11 +6,12 @@ from unittest.mock import Mock
 
 import msgspec
 import pytest
-from flask import Flask
+from flask import Flask, request
 from flask_socketio import SocketIO
 
 from ringscope.notebook.serving import cells
 from ringscope.server.problems import ProblemError, conflict
+from ringscope.server.web.auth import IS_STAFF
 
 CELL = "/notebook/cells/c1"
 
@@ -23,6 +24,7 @@ class Notebook:
         self._pages = []
         self._app = Flask(__name__)
         self._app.testing = True
+        self._app.before_request(lambda: request.environ.update({IS_STAFF: True}))
         self._socketio = SocketIO(self._app, async_mode="threading")
         cells.Cells(self.services, self._socketio).register(self._app)
 

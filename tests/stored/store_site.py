@@ -24,6 +24,8 @@ expect.set_options(timeout=180_000)
 def shared(page: Page) -> dict[str, str]:
     """Return the link that the page offers for its run, and what the run is."""
     page.get_by_role("button", name="Share", exact=True).click()
+    if (with_code := page.get_by_label("Include my code")).count():
+        with_code.check()
     field = page.get_by_role("dialog").get_by_role("textbox").first
     expect(field).to_have_value(re.compile("/play/#"))
     while not (link := field.input_value().partition("/course/")[2]):

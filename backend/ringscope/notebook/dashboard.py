@@ -22,7 +22,7 @@ from ringscope.notebook.iframe import live_iframe_html, mark_as_still
 from ringscope.notebook.live_output import LiveOutput, name_still
 from ringscope.notebook.progress import is_in_notebook
 from ringscope.notebook.run import Run, ScenarioSource, load
-from ringscope.notebook.serving.client import Client, RefusedError
+from ringscope.notebook.serving.client import RefusedError
 from ringscope.notebook.serving.process import ServerProcess, get_server
 from ringscope.peers.python.loading.code import NodeCode
 from ringscope.peers.python.loading.files import stored_text_of, write_source
@@ -117,16 +117,16 @@ def _send_code(server: ServerProcess, code: NodeCode, *, may_be_old: bool) -> No
         path = server.folder / "legacy" / f"{code.reference}.py"
     write_source(path, stored_text_of(code))
     if code._solution_path:
-        # Any local program can send a request, but only this user can write to the folder.
+        # Behind a proxy, others may send requests, but only this user can write to the folder.
         link = server.folder / f"{code.reference}.folder"
         link.write_bytes(os.fsencode(code._solution_path))
-    error = Client(server.port).post(f"/notebook/nodes/{code.name}")["error"]
+    error = server.client.post(f"/notebook/nodes/{code.name}")["error"]
     if error and path.parent == server.folder:
         raise ScenarioError(error)
 
 
 def _start_run(server: ServerProcess, scenario: Scenario, *, paused: bool) -> str:
-    client = Client(server.port)
+    client = server.client
     text = with_final_newline(scenario.text)
     if scenario.code:
         text = with_value(text, "NODE", scenario.code.reference)
@@ -148,14 +148,16 @@ class _Cell:
     def __init__(self, server: ServerProcess, run: str | None, *, plays_when_seen: bool) -> None:
         self.id = uuid4().hex
         self.first_run = run
-        self.client = Client(server.port)
+        self.client = server.client
         self._root = server.url
+        self._login = server.login
         self._path = f"/notebook/cells/{self.id}"
         self.client.post(self._path, run=run, plays_when_seen=plays_when_seen)
         self.output = LiveOutput(self.client, self.id)
 
     def url_of(self, run: str | None) -> str:
-        return f"{self._root}/runs/{run}" if run else f"{self._root}/"
+        path = f"/runs/{run}" if run else "/"
+        return f"{self._root}{path}{self._login}"
 
     def find_run(self) -> str | None:
         run: str | None = self.client.get(self._path)["run"]

@@ -276,7 +276,7 @@ class Run:
         verdict = self.verdict
         still = draw_still(self.scenario.name, end, self.history, verdict, verdict.tolerance)
         try:
-            page = self._page()
+            page = self._page(with_code=True)
         except ValueError as error:
             return f"<p>{escape(summary)}</p>{still['text/html']}<p>{escape(str(error))}</p>"
         sandbox = "allow-scripts allow-downloads allow-popups"
@@ -628,13 +628,16 @@ class Run:
             raise brief(ValueError(f"there is no plot {name}; choose from {', '.join(PLOTS)}"))
         return Figure(PLOTS[name](self.history))
 
-    def save(self, path: PathLike[str] | str) -> None:
+    def save(self, path: PathLike[str] | str, *, with_code: bool = False) -> None:
         """Save the run to `path`, in a format chosen by the file extension.
 
         - `.html` writes the dashboard as one self-contained file.
         - `.conf` writes the scenario with its seed.
         - `.jsonl` writes all events, one per line.
         - No extension writes a folder with the same logs as the course's program.
+
+        Messages name only the file and the line of your code. With `with_code`, those in `.html`
+        and `.jsonl` keep their source lines and local paths.
 
         Raises:
             ValueError: If the extension is unknown, or if the HTML page cannot be created, for
@@ -644,7 +647,7 @@ class Run:
         """
         check_types(str | PathLike, "the path of a file or folder", path=path)
         with briefly(OSError):
-            self._save(Path(path))
+            self._save(Path(path), with_code=with_code)
 
     def save_as_test(self, path: PathLike[str] | str) -> None:
         """Save a `.conf` that expects what happened in this run, and that correct stores pass.
@@ -662,18 +665,19 @@ class Run:
             check_output(path, "conf", text)
             Path(path).write_text(text, encoding="utf-8", newline="\n")
 
-    def _save(self, path: Path) -> None:
+    def _save(self, path: Path, *, with_code: bool) -> None:
         conf = self._inputs.conf
         if path.suffix in (".conf", ".html", ".jsonl"):
             check_output(path, path.suffix[1:], conf if path.suffix == ".conf" else "")
         match path.suffix:
             case ".html":
-                path.write_text(self._page(), encoding="utf-8", newline="\n")
+                path.write_text(self._page(with_code=with_code), encoding="utf-8", newline="\n")
             case ".conf":
                 path.write_text(conf, encoding="utf-8", newline="\n")
             case ".jsonl":
+                ticks = range(self.scenario.ticks)
                 with path.open("wb") as file:
-                    file.writelines(FORMATS["jsonl"].write(self._rerun, range(self.scenario.ticks)))
+                    file.writelines(FORMATS["jsonl"].write(self._rerun, ticks, with_code=with_code))
             case "":
                 write_run(self.scenario, self.scenario.seed, path)
             case _:
@@ -684,9 +688,9 @@ class Run:
                     )
                 )
 
-    def _page(self) -> str:
+    def _page(self, *, with_code: bool) -> str:
         with briefly(SaveError):
-            return whole_page(self._inputs)
+            return whole_page(self._inputs, with_code=with_code)
 
 
 #: The ways to specify a scenario. `load` describes them.

@@ -25,8 +25,8 @@ class Caller(NamedTuple):
         is_connected: Returns whether the client is still waiting for the response.
         key: A hash of its guest key, or an empty string if it sent no key.
         is_guest: Whether it sent a guest key and the server admits guests.
-        is_staff: Whether it sent the token, or is the local user of a private server. On a shared
-            server without a token, students are `trusted` too, so nobody is known to be staff.
+        is_staff: Whether it sent the token, or is the user who runs a private server. On a shared
+            server without a token, students are `trusted` too. Only staff get source lines.
     """
 
     client: str = ""

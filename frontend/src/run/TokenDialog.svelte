@@ -63,8 +63,8 @@
 {#if pending}
   <Modal title="This action needs the server's token" button="" onclose={() => close(false)}>
     <p>
-      {token() ? "That token is wrong." : "Guests cannot do this here."} The token was set when the server was started. The
-      person who runs the server has it.
+      {token() ? "That token is wrong." : "Guests cannot do this here."} The person who runs the server has the token. If
+      none was set, it is in the file ringscope.token in the server's instance folder.
     </p>
     <form class="row" onsubmit={submit}>
       <!-- svelte-ignore a11y_autofocus -->

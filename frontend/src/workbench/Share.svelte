@@ -2,18 +2,22 @@
   /** The Share button and its dialog, which offers links to the current tick and downloads of the run's files. */
   import { MAX_LINK_LENGTH, encodeLink } from "../routing/shareLink";
   import { IS_LOCALHOST, IS_SITE, lastTickOf, type RunRoute, formatUrl, serverUrl } from "../routing/routes";
-  import { fileOf } from "../run/api";
+  import { ApiError, fetchResponse, fileOf } from "../run/api";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import type { Run } from "../run/run.svelte";
   import CopyField from "../ui/CopyField.svelte";
+  import { download } from "../ui/download";
   import Icon from "../ui/Icon.svelte";
   import Modal from "../ui/Modal.svelte";
+  import { showToast } from "../ui/toasts.svelte";
   import type { RunInfo } from "../wire";
   import SaveAsTest from "./SaveAsTest.svelte";
 
   let { run }: { run: Run } = $props();
   /** The route at the time the dialog was opened, or null while it is closed. The run may advance in the meantime. */
   let route: RunRoute | null = $state.raw(null);
+  /** Whether the user has asked to share code. The dialog always opens without it. */
+  let withCode = $state(false);
 
   /** The number of ticks exported for ShiViz. It would need minutes to load the log of a whole run. */
   const SHIVIZ_TICKS = 20;
@@ -29,12 +33,15 @@
     ["trace.json", "for Perfetto and Chrome: one track per peer"],
   ] as const;
   const COMMON_FILES = ["run.conf", "run.html", "dbg.log"];
+  /** The files whose messages can quote code. */
+  const FILES_WITH_CODE = ["run.html", "events.jsonl"];
   const files = $derived(run.isReplay ? FILES.filter(([name]) => name === "dbg.log") : FILES);
 
   /** Return a link that contains the run's inputs, so that it works on other servers. Null if there is no scenario. */
-  async function linkTo({ name, conf, run_id }: RunInfo, here: RunRoute): Promise<string | null> {
+  async function linkTo({ name, conf, run_id }: RunInfo, here: RunRoute, hasCode: boolean): Promise<string | null> {
     if (!conf) return null;
-    const [view, code] = [serverUrl(here).split("?")[1] ?? "", run.node && (await nodeOnPage.codeFor(conf))];
+    const view = serverUrl(here).split("?")[1] ?? "";
+    const code = hasCode ? await nodeOnPage.codeFor(conf) : null;
     return (
       location.origin + formatUrl({ name: "play", packed: await encodeLink({ name, conf, view, run_id, ...code }) })
     );
@@ -47,7 +54,21 @@
     );
   }
 
-  const closeDialog = () => (route = null);
+  /** Download a file with its source lines. A plain link cannot send the token that this may need. */
+  async function saveWithCode(file: string) {
+    try {
+      const answer = await fetchResponse(`/runs/${run.id}/${file}?with_code=true`);
+      download(`${run.info!.name}-${file}`, await answer.blob());
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      showToast(error.message, "No file was saved", "bad");
+    }
+  }
+
+  function closeDialog() {
+    route = null;
+    withCode = false;
+  }
   const kilobytes = (size: number) => `${(size / 1000).toFixed(1)} kB`;
 </script>
 
@@ -63,13 +84,13 @@
 {/snippet}
 
 {#snippet packedLink(info: RunInfo, route: RunRoute)}
-  {#await linkTo(info, route) then packed}
+  {#await linkTo(info, route, withCode) then packed}
     {#if packed && packed.length <= MAX_LINK_LENGTH}
       <CopyField
         label="Link that contains the run, for any Ringscope server ({kilobytes(packed.length)})"
         what="link that contains the run"
         text={packed}
-        hint="{IS_SITE && run.node
+        hint="{IS_SITE && withCode
           ? 'The link contains the code of your node. '
           : ''}It works on every Ringscope server{run.node
           ? ` that has this version of ${run.node.source}`
@@ -89,7 +110,11 @@
   <ul>
     {#each entries as [name, meaning] (name)}
       <li>
-        <a href={downloadUrl(name, route)} download="{run.info!.name}-{name}">{name}</a>
+        {#if withCode && FILES_WITH_CODE.includes(name)}
+          <button class="link" onclick={() => saveWithCode(name)}>{name}</button>
+        {:else}
+          <a href={downloadUrl(name, route)} download="{run.info!.name}-{name}">{name}</a>
+        {/if}
         <span class="quiet small">{meaning}</span>
       </li>
     {/each}
@@ -103,6 +128,15 @@
   {const here = $derived(location.origin + formatUrl(route))}
   <Modal title="Share tick {lastTickOf(route.tick ?? 0)} of {run.info.name}" onclose={closeDialog}>
     {#if run.info.conf}{@render packedLink(run.info, route)}{:else}{@render serverLink(here)}{/if}
+    {#if run.node}
+      <label>
+        <input type="checkbox" bind:checked={withCode} />
+        Include my code
+        <span class="quiet small">
+          {IS_SITE ? "all of it in the link, and " : ""}the lines that errors quote in run.html and events.jsonl
+        </span>
+      </label>
+    {/if}
     {@render list(
       files.filter(([name]) => COMMON_FILES.includes(name)),
       route,
@@ -141,5 +175,8 @@
     align-items: baseline;
     padding: 0.25rem 0;
     border-top: 1px solid var(--line);
+  }
+  li > button {
+    justify-self: start;
   }
 </style>

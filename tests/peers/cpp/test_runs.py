@@ -242,7 +242,7 @@ def test_a_built_in_protocol_takes_the_place_of_a_broken_mp1(tmp_path: Path) -> 
         ("recursion", "int deeper", "uses an invalid pointer, index or iterator"),
         ("nobody", '"nobody"', "uses an invalid pointer, index or iterator"),
         ("throw", '"throw"', "throws std::invalid_argument (stoi"),
-        ("assert", '"assert"', "fails the assertion zero > 0"),
+        ("assert", '"assert"', "fails the assertion `zero > 0`"),
         ("exit", '"exit"', "calls exit(3)"),
         ("loop", '"loop"', "never ends"),
     ],

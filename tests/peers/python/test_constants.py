@@ -151,7 +151,7 @@ def test_an_invalid_constant_line_is_refused_with_a_specific_message(line, messa
 
 def test_a_derived_constant_that_raises_is_reported_with_its_formula():
     with pytest.raises(
-        ScenarioError, match="with these values, cannot compute EVERY = 2 // COPIES"
+        ScenarioError, match="with these values, cannot compute EVERY = `2 // COPIES`"
     ):
         scenario("COPIES: 0\n", PINGER.replace("2 * COPIES", "2 // COPIES"))
 

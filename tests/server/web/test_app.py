@@ -194,3 +194,14 @@ def test_an_application_can_check_whether_a_client_is_connected() -> None:
     client.close()
     assert not waits()
     ours.close()
+
+
+@pytest.mark.slow
+def test_a_syntax_error_at_the_start_waits_for_a_save(tmp_path: Path) -> None:
+    node = tmp_path / "mine.py"
+    node.write_text("from ringscope import Node\nclass Mine(Node)\n")
+    with serving(tmp_path / "instance", str(node)) as server:
+        assert "mine.py:2: SyntaxError" in server.log.read_text()
+        node.write_text("from ringscope import Node\nclass Mine(Node):\n  def tick(self): pass\n")
+        [file] = requests.get(f"{server.url}/api/files", timeout=PATIENCE).json()["files"]
+        assert file["error"] is None

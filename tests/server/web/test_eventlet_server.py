@@ -1,5 +1,6 @@
 """Where eventlet by itself would stop serving, or hold an answer back."""
 
+import json
 import subprocess
 import sys
 from contextlib import closing
@@ -66,13 +67,13 @@ def test_process_exits_when_the_server_stops_accepting_connections(
 
 def test_large_cookies_are_accepted_up_to_the_limit(tmp_path: Path) -> None:
     with serving(tmp_path / "instance") as server:
-        for size, status in (9_000, 200), (65_000, 200), (66_000, 431):
+        for size, status in (9_000, 200), (65_000, 200), (66_000, 431), (150_000, 431):
             address = server.url.removeprefix("http://")
             with closing(HTTPConnection(address, timeout=PATIENCE)) as client:
                 client.request("GET", "/api/health", headers={"Cookie": "a=" + "x" * size})
                 answer = client.getresponse()
-                assert (answer.status, bool(answer.read())) == (status, True)
-        assert "Line too long" in server.log.read_text()
+                assert answer.status == status
+                assert status == 200 or "65536 bytes" in json.load(answer)["detail"]
 
 
 @pytest.mark.parametrize(("headers", "status"), [({}, 200), ({"Content-Type": "text/plain"}, 422)])

@@ -406,3 +406,20 @@ def test_a_client_that_disconnects_while_a_run_is_restored_does_not_watch_it(
         monkeypatch.setattr(services.runs, "find", find_slowly)
         page.emit("watch", {"run": run})
         assert not services.broadcast.has_viewers(run)
+
+
+@pytest.mark.slow
+def test_a_client_that_polls_gets_an_answer_to_each_command_of_a_batch(server: Server) -> None:
+    address = f"{server.url}/socket.io/?EIO=4&transport=polling"
+    with requests.Session() as browser:
+        address += "&sid=" + json.loads(browser.get(address).text[1:])["sid"]
+        browser.post(address, "40")
+        browser.get(address)
+        commands = [f'42{number}["unwatch",{{"run":"r"}}]' for number in range(100)]
+        browser.post(address, "\x1e".join(commands))
+        answers: list[str] = []
+        while len(answers) < len(commands):
+            packets = browser.get(address, timeout=PATIENCE).text.split("\x1e")
+            answers += [packet for packet in packets if packet.startswith("43")]
+        browser.post(address, "1")
+    assert [answer for answer in answers if "status" in answer] == []

@@ -9,6 +9,7 @@ from ringscope.analysis.exports.recording import EventRecorder
 from ringscope.analysis.exports.shiviz import shiviz_log
 from ringscope.analysis.exports.tables import MESSAGES, OPERATIONS, SERIES
 from ringscope.simulation.rerun import Rerun
+from ringscope.support.private_code import hide_code_in_file, hide_code_in_json
 
 
 class ExportFormat(NamedTuple):
@@ -16,13 +17,29 @@ class ExportFormat(NamedTuple):
 
     Attributes:
         file: The default file name.
-        write: Takes a run and a range of ticks, and yields the file's content in chunks. If the
+        produce: Takes a run and a range of ticks, and yields the file's content in chunks. If the
             export would be too large, it raises `ExportTooLargeError` before the first chunk.
     """
 
     file: str
     media_type: str
-    write: Callable[[Rerun, range], Iterator[bytes]]
+    produce: Callable[[Rerun, range], Iterator[bytes]]
+
+    def write(self, rerun: Rerun, span: range, *, with_code: bool = False) -> Iterator[bytes]:
+        """Yield the export in chunks. Only `with_code` keeps source lines and local paths."""
+        chunks = self.produce(rerun, span)
+        # The tables have only keys and values, and no messages.
+        if with_code or rerun.scenario.code is None or self.media_type == "text/csv":
+            return chunks
+        if self.media_type == "application/json":
+            return map(_hide_in_trace, chunks)
+        return (hide_code_in_file(lines, self.media_type) for lines in chunks)
+
+
+def _hide_in_trace(chunk: bytes) -> bytes:
+    """A trace is one JSON value, which may be huge. But each event is on a line of its own."""
+    lines = chunk.split(b",\n")
+    return b",\n".join(hide_code_in_json(line) if line.endswith(b"}") else line for line in lines)
 
 
 def export_events(rerun: Rerun, span: range) -> Iterator[bytes]:

@@ -47,9 +47,8 @@ def write_run(
         # A recording from an earlier run could be mistaken for a recording of this run.
         (folder / "events.jsonl").unlink(missing_ok=True)
         if recorded:
-            all_observers.append(
-                EventRecorder(files.enter_context(open(folder / "events.jsonl", "wb")))
-            )
+            recording = files.enter_context(open(folder / "events.jsonl", "wb"))
+            all_observers.append(EventRecorder(recording, hides_code=scenario.code is not None))
         RunInputs.of(scenario, seed).run(all_observers, until, trace=recorded, counted=counts.layer)
     (folder / "stats.log").write_bytes(b"")
     with writing_log(folder / "msgcount.log"):

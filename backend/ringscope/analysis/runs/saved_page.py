@@ -41,6 +41,7 @@ from ringscope.simulation.observed_run import deferred_gc
 from ringscope.simulation.rerun import ComputedTick, Rerun
 from ringscope.simulation.scenario import parse_scenario
 from ringscope.simulation.snapshot import KeyViewCache, Snapshot
+from ringscope.support.private_code import hide_code_in_json
 from ringscope.support.system.files import holding_lock, is_locked
 from ringscope.support.yielding import yielding
 
@@ -323,20 +324,24 @@ img-src data: blob:; script-src 'sha256-{digest}'; base-uri 'none'; form-action 
 """
 
 
-def saved_page(saved: SavedRun, static: Path = STATIC_DIR) -> str:
+def saved_page(saved: SavedRun, static: Path = STATIC_DIR, *, with_code: bool = False) -> str:
     """Return a self-contained HTML page for `saved`.
 
+    Only `with_code` keeps the source lines and local paths in its messages.
     Raises `SaveError` if the directory `static` does not contain the built frontend.
     """
     script = _read_built(static, "page.js")
     style = _read_built(static, "page.css")
     # The script and the style must not contain their closing tag, or an HTML comment that hides it.
     script = script.replace("<!--", r"\x3C!--").replace("</script", r"\x3C/script")
+    data = msgspec.json.encode(saved)
+    if saved.info.node and not with_code:
+        data = hide_code_in_json(data)
     return _PAGE.format(
         digest=b64encode(hashlib.sha256(script.encode()).digest()).decode(),
         title=escape(f"{saved.info.name} · Ringscope"),
         style=style.replace("</style", r"\3C/style"),
-        run=b64encode(zlib.compress(msgspec.json.encode(saved), _ZLIB_LEVEL)).decode(),
+        run=b64encode(zlib.compress(data, _ZLIB_LEVEL)).decode(),
         script=script,
     )
 
@@ -356,7 +361,7 @@ def _read_built(static: Path, name: str) -> str:
         ) from None
 
 
-def whole_page(inputs: RunInputs, static: Path = STATIC_DIR) -> str:
+def whole_page(inputs: RunInputs, static: Path = STATIC_DIR, *, with_code: bool = False) -> str:
     """Compute the run `inputs` to its end, and return it as a self-contained HTML page.
 
     Raises `ExportTooLargeError` if the run is too large, and `SaveError` if a tick fails or the
@@ -367,4 +372,4 @@ def whole_page(inputs: RunInputs, static: Path = STATIC_DIR) -> str:
             pass
     info = run_info(inputs, inputs.run_id, inputs.ticks, "finished")
     with deferred_gc():
-        return saved_page(save_run(inputs, info), static)
+        return saved_page(save_run(inputs, info), static, with_code=with_code)

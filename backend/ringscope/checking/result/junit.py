@@ -17,6 +17,7 @@ from ringscope.checking.course.subject import Subject
 from ringscope.checking.result.text import describe_result
 from ringscope.checking.result.verdict import GradingVerdict, all_checks, verdict_of
 from ringscope.support.phrasing import escape_unprintable
+from ringscope.support.private_code import hide_code_in_file
 
 if TYPE_CHECKING:
     from ringscope.checking.result.suite import SuiteCell, SuiteTable
@@ -54,7 +55,7 @@ def grading_as_junit(reports: Sequence[Report], *, for_jenkins: bool = False) ->
     ]
     if verdict == "undecided":  # CI systems treat skipped cases as a success.
         suites.append(_failing_suite(result))
-    return junit("ringscope", suites, verdict, result, for_jenkins=for_jenkins)
+    return _without_code(junit("ringscope", suites, verdict, result, for_jenkins=for_jenkins))
 
 
 def suite_as_junit(table: "SuiteTable", *, for_jenkins: bool = False) -> str:
@@ -69,7 +70,13 @@ def suite_as_junit(table: "SuiteTable", *, for_jenkins: bool = False) -> str:
         ]
         notes = [f"{cell.test}: {cell.points} of {cell.max} points" for cell in cells]
         suites.append(Suite(store.name, list(map(_as_case, cells)), notes, None, properties))
-    return junit("ringscope", suites, table.verdict, table.summary, for_jenkins=for_jenkins)
+    document = junit("ringscope", suites, table.verdict, table.summary, for_jenkins=for_jenkins)
+    return _without_code(document)
+
+
+def _without_code(document: str) -> str:
+    """CI systems show a report to more people than may read the code."""
+    return hide_code_in_file(document.encode(), "application/xml").decode()
 
 
 def _as_case(cell: "SuiteCell") -> Check:

@@ -1,4 +1,4 @@
-"""Run the server of a notebook. The arguments are its port and, behind a proxy, its public URL."""
+"""Run the server of a notebook. The arguments are as `process.ServerProcess` passes them."""
 
 import json
 import sys
@@ -23,7 +23,9 @@ if __name__ == "__main__":
     with TemporaryDirectory(prefix="ringscope-") as name:
         print(json.dumps(name), flush=True)  # The notebook writes its nodes to this folder.
         folder = Path(name)
+        proxy, port, public_url = sys.argv[1:]
         serve(
-            port=int(sys.argv[1]), instance=folder, public_url="".join(sys.argv[2:]) or None,
+            port=int(port), instance=folder, public_url=public_url or None,
             embed_from=["*"], node_folders=[folder], exit_with_parent=True, extend=_add_cells,
+            has_own_proxy=proxy == "own",
         )  # fmt: skip

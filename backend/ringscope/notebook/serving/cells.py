@@ -21,8 +21,9 @@ from flask import Blueprint, Flask, request
 from flask_socketio import SocketIO, join_room
 
 from ringscope.notebook.still import Still, draw_still
-from ringscope.server.problems import ProblemError, not_found
+from ringscope.server.problems import ProblemError, not_found, unauthorized
 from ringscope.server.services import Services
+from ringscope.server.web.auth import IS_STAFF
 from ringscope.simulation.snapshot import Snapshot
 
 _NAMESPACE = "/cell"
@@ -44,6 +45,11 @@ class _Cell:
     plays_when_seen: bool
 
 
+def _check_kernel() -> None:
+    if not request.environ[IS_STAFF]:
+        raise unauthorized("only the notebook that has started this server may send this request")
+
+
 class Cells:
     """The cells of one kernel, with the routes and events that read and change them."""
 
@@ -55,6 +61,7 @@ class Cells:
     def register(self, app: Flask) -> None:
         """Add the routes for the kernel and the events for the pages."""
         routes = Blueprint("notebook", __name__, url_prefix="/notebook")
+        routes.before_request(_check_kernel)
         routes.post("/nodes/<name>")(self._load_node)
         routes.post("/cells/<cell>")(self._create)
         routes.get("/cells/<cell>")(self._read)

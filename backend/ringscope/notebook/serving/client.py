@@ -2,7 +2,7 @@
 
 import json
 from contextlib import closing
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from http import HTTPStatus
 from http.client import HTTPConnection, HTTPException
 from typing import Any
@@ -30,6 +30,7 @@ class Client:
     """
 
     port: int
+    token: str = field(default="", repr=False)
 
     def get(self, path: str) -> Any:
         """Return the resource at `path`."""
@@ -42,9 +43,12 @@ class Client:
     def _request(self, method: str, path: str, body: str | None) -> Any:
         # We avoid urllib, which would use the proxy in `http_proxy` even for 127.0.0.1.
         connection = HTTPConnection("127.0.0.1", self.port)
+        headers = {"Content-Type": "application/json"}
+        if self.token:
+            headers["Authorization"] = f"Bearer {self.token}"
         try:
             with closing(connection), briefly(KeyboardInterrupt):
-                connection.request(method, path, body, {"Content-Type": "application/json"})
+                connection.request(method, path, body, headers)
                 response = connection.getresponse()
                 answer = json.load(response)
         except OSError, HTTPException:

@@ -13,7 +13,9 @@ from urllib.parse import urlsplit
 from ringscope.notebook.errors import briefly
 from ringscope.notebook.serving.client import Client
 from ringscope.server.web.auth import parse_site
+from ringscope.server.web.own_token import load_own_token
 from ringscope.support.parallel.start import python_command
+from ringscope.support.system.local_user import is_browser_recognized
 from ringscope.support.system.processes import kill_group, start_connected
 from ringscope.support.tracebacks import brief
 
@@ -35,13 +37,16 @@ class ServerProcess:
         public_url: The server's URL behind a proxy, or None if browsers connect directly.
         url: The URL at which a browser reaches the server.
         folder: The server offers the nodes that are written to this folder.
+        client: Sends requests as the server's own user.
+        login: The end of an address that identifies this user, or "" if the browser needs none.
     """
 
-    def __init__(self, port: int, public_url: str | None) -> None:
+    def __init__(self, port: int, public_url: str | None, *, has_own_proxy: bool = False) -> None:
         self.port = port
         self.public_url = public_url
         self.url = public_url or f"http://127.0.0.1:{port}"
-        command = python_command("ringscope.notebook.serving", str(port), public_url or "")
+        proxy = "own" if has_own_proxy else "any"
+        command = python_command("ringscope.notebook.serving", proxy, str(port), public_url or "")
         with TemporaryFile() as stderr_file:
             self._process, self._held = start_connected(
                 command, stdout=subprocess.PIPE, stderr=stderr_file
@@ -57,6 +62,9 @@ class ServerProcess:
                 self.stop()
                 raise
         self.folder = Path(json.loads(folder))
+        token = load_own_token(self.folder)
+        self.client = Client(port, token)
+        self.login = "" if public_url or is_browser_recognized() else f"#token={token}"
 
     def is_running(self) -> bool:
         """Return whether the server has neither exited nor been told to stop."""
@@ -89,14 +97,16 @@ def get_server(hub: str | None, port: int | None, public_url: str | None) -> Ser
         with briefly(KeyboardInterrupt):
             if running:
                 running.stop()
-            running = _server = ServerProcess(port, public_url)
+            # These proxies run beside the kernel, and have checked who the user is.
+            has_own_proxy = bool(hub) or "google.colab" in sys.modules
+            running = _server = ServerProcess(port, public_url, has_own_proxy=has_own_proxy)
     _report_compilation(running)
     return running
 
 
 def _report_compilation(server: ServerProcess) -> None:
     """Explain why the cell may have to wait. The user cannot see the server's own messages."""
-    if progress := Client(server.port).get("/api/health").get("compiling"):
+    if progress := server.client.get("/api/health").get("compiling"):
         print(
             "Ringscope is compiling its simulation, which happens once and takes a minute or two. "
             f"Small runs start at once. A run with more than {progress['max_peers']} peers, or "

@@ -13,7 +13,7 @@ from hashlib import sha256
 from pathlib import Path
 
 from ringscope.support.scratch import spare_root
-from ringscope.support.system.files import cache_folders, is_writable
+from ringscope.support.system.files import cache_folders, is_writable, make_private_folder
 
 CACHE_VARIABLE = "RINGSCOPE_CPP_CACHE"
 #: The size limit of the cache in bytes. A precompiled header takes up to 60 MB, a program 1 MB.
@@ -37,7 +37,7 @@ def entry(*inputs: object, root: Path | None = None) -> Path:
     `root` overrides the location of the cache. Raises `OSError` if the folder cannot be created.
     """
     folder = (root or cache_root()) / sha256(repr(inputs).encode()).hexdigest()[:24]
-    folder.mkdir(parents=True, exist_ok=True)
+    make_private_folder(folder)  # It has source code, or programs that were built from it.
     os.utime(folder)
     return folder
 

@@ -9,6 +9,7 @@ from ringscope.actions.line_parser import ScenarioError
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.support.lazy import lazy_pattern
 from ringscope.support.phrasing import blank_unprintable
+from ringscope.support.private_code import quote_code
 
 _ERROR = lazy_pattern(r"^(.+?):(\d+):(?:\d+:)? (?:fatal )?error: (.*)", re.MULTILINE)
 _LOCATION = lazy_pattern(r"([\w+.-]+):(\d+)\b")
@@ -156,7 +157,7 @@ def _split_glue_output(printed: str) -> tuple[str, str]:
 def _error_at(where: _Location, text: str, sources: NodeSources) -> Diagnostic:
     file, line = where
     source = "".join(sources.modules[file].split("\n")[line - 1 : line])
-    quoted = f", in `{_quote(source)}`" if source.strip() else ""
+    quoted = f", in {quote_code(_quote(source))}" if source.strip() else ""
     return Diagnostic(file, line, "error", f"{text}{quoted}.")
 
 
@@ -233,4 +234,5 @@ def _find_mention(
 
 
 def _quote(text: str) -> str:
-    return blank_unprintable(" ".join(text.split())[:_QUOTED])
+    # In a message, a backtick begins a quote of code.
+    return blank_unprintable(" ".join(text.split())[:_QUOTED]).replace("`", "'")

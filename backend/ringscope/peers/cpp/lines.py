@@ -12,7 +12,7 @@ from typing import NamedTuple
 
 from ringscope.peers.cpp.text import is_student_file, loop_around, without_comments
 from ringscope.peers.python.loading.sources import NodeSources
-from ringscope.support.phrasing import blank_unprintable
+from ringscope.support.private_code import quote_code
 from ringscope.support.system import TOOLCHAIN
 
 #: The address at which macOS loads a program if addresses are not randomised.
@@ -84,7 +84,7 @@ class Lines:
     def quote(self, location: CodeLocation) -> str:
         """Return the source line at `location` in backticks, shortened for use in a message."""
         text = self._texts[location.file].split("\n")[location.line - 1]
-        return f"`{blank_unprintable(' '.join(text.split())[:_QUOTED])}`"
+        return quote_code(" ".join(text.split())[:_QUOTED])
 
     def text(self, file: str, line: int) -> str:
         """Return a source line of any file, including the framework, or "" if it does not exist."""

@@ -24,6 +24,10 @@ from ringscope.peers.cpp.wire import text_of
 from ringscope.peers.python.store_watcher import StoreWatcher
 from ringscope.peers.ring import Ring
 from ringscope.peers.store.messages import QueryRequest
+from ringscope.support.private_code import quote_code
+
+#: The driver reports this, followed by the condition.
+_ASSERTION = "fails the assertion "
 
 
 class CppEnvironment(Protocol):
@@ -239,6 +243,8 @@ class CppPeer(StoreWatcher):
         if reason:
             location = locations[0] if locations else None
             problem = text_of(reason)
+            if problem.startswith(_ASSERTION):
+                problem = _ASSERTION + quote_code(problem.removeprefix(_ASSERTION))
             if stacks and lines.is_advancing_iterator(stacks[-1]):
                 problem = ADVANCES_INVALID_ITERATOR
         else:

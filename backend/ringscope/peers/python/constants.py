@@ -141,8 +141,10 @@ class NodeConstants(dict[str, Constant]):
                 try:
                     values[name] = _evaluate(formula, values)
                 except Exception as error:
+                    from ringscope.support.private_code import quote_code
+
                     raise ValueError(
-                        f"cannot compute {name} = {ast.unparse(formula)}: {error}"
+                        f"cannot compute {name} = {quote_code(ast.unparse(formula))}: {error}"
                     ) from None
         changed = (name for name in [*given, *self._formulas] if values[name] != self._values[name])
         return {name: values[name] for name in sorted(changed)}

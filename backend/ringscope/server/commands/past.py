@@ -32,7 +32,7 @@ from ringscope.peers.membership.registry import PROTOCOLS
 from ringscope.server.commands.runs import RunId, TickNumber
 from ringscope.server.commands.table import rest
 from ringscope.server.jobs.task import Task
-from ringscope.server.problems import conflict, invalid, not_found
+from ringscope.server.problems import conflict, invalid, not_found, unauthorized
 from ringscope.server.runs import explanations, exports
 from ringscope.server.runs.session import Session
 from ringscope.server.services import Services
@@ -61,6 +61,9 @@ FileEnd = (
     ]
     | None
 )
+WithCode = Annotated[
+    bool, Meta(description="keep source lines and local paths in messages; only for staff")
+]
 KindFilter = (
     Annotated[
         str, Meta(max_length=200, description="kind of message, such as gossip, create or reply")
@@ -360,6 +363,11 @@ def _file_end(session: Session, to: int | None) -> int:
     return session.tick if session.state == "broken" else session.inputs.ticks
 
 
+def _check_with_code(server: Services, with_code: bool) -> None:
+    if with_code and not server.caller.is_staff:
+        raise unauthorized("you need the server's token to export source lines with `with_code`")
+
+
 @rest("GET /api/runs/<run>/dbg.log", media="text/plain")
 def read_log(server: Services, run: RunId, to: FileEnd = None) -> Iterator[bytes]:
     """Download the run's `dbg.log`, in the course's format."""
@@ -375,14 +383,16 @@ def export(
     form: str,
     from_: TickNumber | None = None,
     to: FileEnd = None,
+    with_code: WithCode = False,
 ) -> Iterator[bytes]:
     """Export a run, or a range of its ticks, in the file format that the path names."""
+    _check_with_code(server, with_code)
     session = server.runs.find(run)
     if from_ is None and to is None:
         end = _file_end(session, None)
-        return session.run_query(exports.export(session.inputs, form, 0, end, end))
+        return session.run_query(exports.export(session.inputs, form, 0, end, end, with_code))
     ticks = _tick_range(session, from_ or 0, to)
-    return session.run_query(exports.export(session.inputs, form, *ticks, session.tick))
+    return session.run_query(exports.export(session.inputs, form, *ticks, session.tick, with_code))
 
 
 for _name, _format in FORMATS.items():
@@ -423,11 +433,14 @@ def read_lesson_file(server: Services, run: RunId) -> Iterator[bytes]:
 
 
 @rest("GET /api/runs/<run>/run.html", media="text/html")
-def save_run(server: Services, run: RunId, to: FileEnd = None) -> bytes:
+def save_run(
+    server: Services, run: RunId, to: FileEnd = None, with_code: WithCode = False
+) -> bytes:
     """Download the run as a single HTML file that works without a server.
 
     If the whole run is too large, the file covers only the ticks computed so far.
     """
+    _check_with_code(server, with_code)
     session = server.runs.find(run)
     end = _file_end(session, to)
     try:
@@ -438,6 +451,6 @@ def save_run(server: Services, run: RunId, to: FileEnd = None) -> bytes:
     state: RunState = "finished" if end == session.inputs.ticks else "paused"
     server.runtime.wait_while(is_saved_page_building, server.caller.is_connected)
     stored = replace(session.stored, tick=end, state=state)
-    task = explanations.save_page(stored, session._given_grade)
+    task = explanations.save_page(stored, session._given_grade, with_code)
     [page] = server.workers.results(task, small=True, wanted=server.caller.is_connected)
     return page

@@ -6,6 +6,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.analysis.exports.traces import ExportTooLargeError
+from ringscope.analysis.lessons.forms import Lesson
 from ringscope.analysis.runs.engine import RunGrade
 from ringscope.analysis.runs.saved_page import SaveError, save_run, saved_page
 from ringscope.analysis.stories.build import build_story, story_to_toml
@@ -22,6 +23,7 @@ from ringscope.server.runs.tasks import cached_rerun
 from ringscope.server.storage.stored_run import StoredRun
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.rerun import QueryError
+from ringscope.support.private_code import hide_code_in_json
 
 
 @task("inquiries")
@@ -64,12 +66,14 @@ def stream_story(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
 def write_lesson(context: TaskContext, inputs: RunInputs) -> Iterator[bytes]:
     """Yield the run's story (scenes with captions) as a lesson file in TOML."""
     *_, lesson = build_story(cached_rerun(inputs, inputs.ticks, context))
+    if inputs.scenario.code:
+        lesson = msgspec.json.decode(hide_code_in_json(msgspec.json.encode(lesson)), type=Lesson)
     yield story_to_toml(replace(lesson, conf=inputs.conf)).encode()
 
 
 @task()
 def save_page(
-    context: TaskContext, run: StoredRun, given: RunGrade | None = None
+    context: TaskContext, run: StoredRun, given: RunGrade | None = None, with_code: bool = False
 ) -> Iterator[bytes]:
     """Yield a single HTML file that shows the run without a server.
 
@@ -80,7 +84,7 @@ def save_page(
         *earlier, last = saved.grades
         if given and last.final:
             saved = replace(saved, grades=[*earlier, complete_given_grade(given, last)])
-        yield saved_page(saved).encode()
+        yield saved_page(saved, with_code=with_code).encode()
     except ExportTooLargeError as error:
         raise invalid(str(error), "too-large") from None
     except SaveError as error:

@@ -45,7 +45,13 @@ def write_log(context: TaskContext, inputs: RunInputs, until: int) -> Iterator[b
 
 @task("texts")
 def export(
-    context: TaskContext, inputs: RunInputs, form: str, first: int, until: int, live: int
+    context: TaskContext,
+    inputs: RunInputs,
+    form: str,
+    first: int,
+    until: int,
+    live: int,
+    with_code: bool = False,
 ) -> Iterator[bytes]:
     """Compute the run again, and yield an export of ticks `first` to `until - 1` in chunks.
 
@@ -53,10 +59,11 @@ def export(
         form: The name of the file format, a key of `FORMATS`.
         live: How many ticks may be computed. Ticks after `until` show whether the exported messages
             arrive.
+        with_code: Whether messages keep their source lines and local paths.
     """
     rerun = inputs.rerun(live, context.yield_now, checkpoints=False)
     with as_invalid(ExportTooLargeError, "too-large"):
-        for text in FORMATS[form].write(rerun, range(first, until)):
+        for text in FORMATS[form].write(rerun, range(first, until), with_code=with_code):
             yield from _chunks(text)
 
 

@@ -32,6 +32,7 @@ from ringscope.simulation.scenario import Scenario, ScenarioError
 from ringscope.simulation.scenario.conf_syntax import with_value
 from ringscope.simulation.scenario.scenario import cached_scenario, read_conf
 from ringscope.simulation.scenario.with_node import course_scenarios
+from ringscope.support.system.files import make_private_folder
 from ringscope.support.testcases import is_node_file, is_solution, shipped, shipped_nodes
 
 _log = logging.getLogger(__name__)
@@ -480,6 +481,8 @@ class ServedFiles:
             self._write(code.reference, code)
 
     def _write(self, stem: str, code: NodeCode) -> None:
+        with suppress(OSError):  # The next line reports it.
+            make_private_folder(self.folder)
         write_source(self.folder / f"{stem}.py", stored_text_of(code))
 
 
@@ -493,7 +496,11 @@ def _list_course_tests(scenario: Scenario) -> list[str]:
 
 def _describe(failure: Exception, path: Path) -> str:
     if isinstance(failure, ScenarioError):
-        return str(failure)
+        text = str(failure)
+        # The folders of a path are hidden from visitors only if the path is absolute.
+        if len(path.parts) > 1 and text.startswith(str(path)):
+            return text.replace(str(path), str(path.absolute()), 1)
+        return text
     if isinstance(failure, OSError):
         where = f" ({failure.filename})" if failure.filename else ""
         return (

@@ -12,11 +12,12 @@ from ipaddress import ip_network
 from pathlib import Path
 from typing import TYPE_CHECKING, NoReturn
 
-from ringscope.server.web.auth import Site, is_loopback, is_valid_token, parse_site
+from ringscope.server.web.auth import AuthMiddleware, Site, is_loopback, is_valid_token, parse_site
 from ringscope.server.web.proxies import hosted_address
 from ringscope.support.parallel.start import import_and_freeze
 from ringscope.support.system import missing_posix
 from ringscope.support.system.limits import lacks_hard_limits
+from ringscope.support.system.local_user import is_browser_recognized
 from ringscope.support.system.signals import KEY_SIGNALS
 from ringscope.support.testcases import is_node_file
 
@@ -58,6 +59,7 @@ def serve(
     secrets: Sequence[Path] = (),
     trusted_proxies: Sequence[str] = (),
     membership: str | None = None,
+    has_own_proxy: bool = False,
     extend: "Callable[[Flask], object] | None" = None,
 ) -> None:
     """Run the server until Ctrl-C or SIGTERM.
@@ -87,6 +89,7 @@ def serve(
         trusted_proxies: Addresses or networks of reverse proxies whose X-Forwarded-For header is
             trusted. A proxy on this machine is always trusted.
         membership: A built-in membership protocol to use for `files` instead of their own.
+        has_own_proxy: Whether the proxy at `public_url` runs as this user, and admits nobody else.
         extend: Called with the Flask application before it serves, to add routes and events.
     """
     if (grade_programs or guest_programs) and (refusal := missing_posix("grading programs")):
@@ -115,6 +118,7 @@ def serve(
         instance or Path("instance"), host, token, public, embedders, async_mode="eventlet",
         files=tuple(files), node_folders=tuple(node_folders), guests=guests,
         limits=limits, secrets=tuple(secrets), proxies=proxies, membership=membership,
+        has_own_proxy=has_own_proxy,
     )  # fmt: skip
     # Keep the output of nodes off stdout. A parent process reads the URL from there and then stops
     # reading.
@@ -129,7 +133,8 @@ def serve(
     with node_output, closing(services):
         _compile(services)
         path = _start_first_run(services, demo, files)
-        for line in _list_greeting_lines(services, _local_url(host, port), public, path):
+        login = _login_fragment(app.extensions["ringscope.auth"])
+        for line in _list_greeting_lines(services, _local_url(host, port), public, path, login):
             print_to_stdout(line)
         if files and log_format == "text" and not exit_with_parent:
             print_to_stderr = partial(print, file=sys.stderr, flush=True)
@@ -226,17 +231,26 @@ def _start_first_run(server: "Services", demo: str | None, files: Sequence[Path]
     return path
 
 
+def _login_fragment(auth: AuthMiddleware) -> str:
+    """Return the end of an address that identifies the server's user, or "" if none is needed."""
+    if auth.is_shared or is_browser_recognized():
+        return ""
+    return f"#token={auth.own_token}"
+
+
 def _list_greeting_lines(
-    server: "Services", local_url: str, public: Site | None, path: str
+    server: "Services", local_url: str, public: Site | None, path: str, login: str
 ) -> Iterator[str]:
     from ringscope.analysis.lessons.exercise import exercises
 
-    yield f"Ringscope is at {local_url}{path}"
+    if login and not path:
+        path = "/"
+    yield f"Ringscope is at {local_url}{path}{login}"
     if public:
         yield f"Other people can open it at {public.origin}{public.path}{path}"
     for exercise in exercises().values():
         if server.files.find_code(exercise.node):
-            yield f'The lesson "{exercise.title}" is at {local_url}/learn/{exercise.name}'
+            yield f'The lesson "{exercise.title}" is at {local_url}/learn/{exercise.name}{login}'
     if server.workers.compilation.progress:
         yield "You can open it now. Small runs work while the simulation compiles."
 
@@ -304,14 +318,19 @@ def _start_first_file(server: "Services", files: Sequence[Path]) -> str:
     """Start a run of the first scenario in `files`, and return the run's URL path.
 
     If there is no scenario, the first node is run. For C++ that Ringscope cannot simulate, the path
-    is that of its grade. Exits if one of the files has an error.
+    is that of its grade. If a file has an error, no run starts until the user has fixed it.
+    Exits if a file does not exist.
     """
     from ringscope.server.problems import ProblemError
     from ringscope.server.storage.stored_run import new_run
 
-    for file in server.files.all().files:
-        if file.error and file.file in {path.name for path in files}:
-            _exit(file.error)
+    if errors := [file.error for file in server.files.named() if file.error]:
+        if not all(path.exists() for path in files):
+            _exit("\nringscope: ".join(errors))
+        for error in errors:
+            _warn(error)
+        _warn("fix the error and save the file; the server then loads it again")
+        return ""
     first = min(files, key=is_node_file)
     scenario = server.files.scenarios[first]
     if is_node_file(first) and scenario.code and scenario.code._find_refusal():

@@ -10,12 +10,15 @@ import warnings
 from collections.abc import Callable, Iterable
 from contextlib import suppress
 from functools import partial
+from http import HTTPStatus
 from importlib.metadata import MetadataPathFinder
 from itertools import count
 from typing import TYPE_CHECKING, Any
+from weakref import WeakSet
 
-from ringscope.server.web.auth import IS_CONNECTED, Environ, StartResponse, Wsgi
+from ringscope.server.web.auth import IS_CONNECTED, IS_OWN_USER, Environ, StartResponse, Wsgi
 from ringscope.support.system.limits import MAX_CLIENT_SOCKETS, allowed_connections
+from ringscope.support.system.local_user import is_own_connection
 from ringscope.support.system.processes import parent
 
 if TYPE_CHECKING:
@@ -30,9 +33,13 @@ _READS_PER_MESSAGE = 3
 #: A connection is closed after this many seconds without any traffic.
 _IDLE_SECONDS = 60
 #: The limit for all headers of a request together. Browsers send the cookies of every port of a
-#: host, which can exceed eventlet's default of 8 kB. Python itself rejects a single header of more
-#: than 64 KiB, and reports the reason.
+#: host, which can exceed eventlet's default of 8 kB.
 _MAX_HEADER_BYTES = 1 << 17
+#: The limits on one header and on their number are those of Python's `http.client`.
+_HEADER_LIMITS = (
+    f"The headers are too large. A request can have 100 headers of {_MAX_HEADER_BYTES} bytes in "
+    "all, and one header can have 65536 bytes. In a browser, delete the cookies of this host."
+)
 #: The number of connections that the operating system queues until the server accepts them.
 _BACKLOG = 1024
 #: The server yields to other green threads after accepting this many connections.
@@ -120,6 +127,7 @@ class EventletServer:
             self._serve,
             self._track(with_connection_info(app), connections),
             custom_pool=_pool(self._eventlet, connections, max_connections),
+            protocol=_protocol(self._eventlet.wsgi),
             keepalive=_IDLE_SECONDS,
             socket_timeout=_IDLE_SECONDS,
             log_output=False,
@@ -197,12 +205,38 @@ class EventletServer:
 def _long_address_response(max_bytes: int) -> bytes:
     """Return the whole HTTP response to a request line that eventlet refuses by itself."""
     detail = f"The address must have fewer than {max_bytes} bytes. Send long values in the body."
-    problem = {"title": "URI Too Long", "status": 414, "detail": detail, "type": "about:blank"}
+    return _problem_response(HTTPStatus.REQUEST_URI_TOO_LONG, detail)
+
+
+def _problem_response(status: HTTPStatus, detail: str) -> bytes:
+    """Return a whole HTTP response with a problem document, which also closes the connection."""
+    problem = {"title": status.phrase, "status": status, "detail": detail, "type": "about:blank"}
     body = json.dumps(problem)
     return (
-        "HTTP/1.0 414 URI Too Long\r\nConnection: close\r\n"
+        f"HTTP/1.0 {status.value} {status.phrase}\r\nConnection: close\r\n"
         f"Content-Type: application/problem+json\r\nContent-Length: {len(body)}\r\n\r\n{body}"
     ).encode()
+
+
+def _protocol(wsgi: Any) -> type:
+    """Return a request handler that answers a request that it cannot parse with a problem."""
+    too_large = HTTPStatus.REQUEST_HEADER_FIELDS_TOO_LARGE
+
+    class Protocol(wsgi.HttpProtocol):  # type: ignore[misc]
+        def parse_request(self) -> bool:
+            try:
+                return bool(super().parse_request())
+            except wsgi.HeaderLineTooLong, wsgi.HeadersTooLarge:
+                self.send_error(too_large)
+                return False
+
+        def send_error(self, code: int, message: str = "", explain: str = "") -> None:
+            status = HTTPStatus(code)
+            detail = _HEADER_LIMITS if status == too_large else f"{message[:200] or status.phrase}."
+            self.wfile.write(_problem_response(status, detail))
+            self.close_connection = True
+
+    return Protocol
 
 
 def _pool(eventlet: Any, connections: "ConnectionLimiter[Any]", max_connections: int) -> Any:
@@ -229,9 +263,20 @@ def _pool(eventlet: Any, connections: "ConnectionLimiter[Any]", max_connections:
 def with_connection_info(app: Wsgi) -> Wsgi:
     """Wrap `app` so that `environ[IS_CONNECTED]()` returns whether the client is still connected.
 
+    `environ[IS_OWN_USER]()` returns whether the client is a process of the server's user.
     The wrapper also sets `wsgi.input_terminated` for chunked bodies, which Flask would otherwise
     treat as empty.
     """
+    own_connections = WeakSet[socket.socket]()
+
+    def is_own_user(client: socket.socket) -> bool:
+        with suppress(OSError):
+            if client in own_connections or is_own_connection(
+                client.getpeername(), client.getsockname()
+            ):
+                own_connections.add(client)
+                return True
+        return False
 
     def informed(environ: Environ, start_response: StartResponse) -> Iterable[bytes]:
         # Use the raw socket, because it never blocks. Eventlet's wrapper would wait for data.
@@ -246,6 +291,7 @@ def with_connection_info(app: Wsgi) -> Wsgi:
                 return False
 
         environ[IS_CONNECTED] = is_connected
+        environ[IS_OWN_USER] = partial(is_own_user, client)
         if "HTTP_TRANSFER_ENCODING" in environ:
             environ["wsgi.input_terminated"] = True
         sent_headers = {name.lower() for name, _ in environ.get("headers_raw", ())}

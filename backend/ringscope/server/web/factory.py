@@ -12,6 +12,7 @@ from ringscope.server.storage.served_files import FileOffer
 from ringscope.server.web.auth import AuthMiddleware, Site, is_loopback
 from ringscope.server.web.clients import RateLimiter
 from ringscope.server.web.metrics import Metrics
+from ringscope.server.web.own_token import load_own_token
 from ringscope.server.web.pages import pages, vendor
 from ringscope.server.web.proxies import trust_proxies
 from ringscope.server.web.rest import serve_rest
@@ -23,8 +24,9 @@ from ringscope.server.web.swagger import DocumentedApp
 class Config:
     """The configuration of a server.
 
-    `host`, `token`, `public`, `embedders` and `guests` are passed to `AuthMiddleware`, and `files`,
-    `node_folders` and `membership` to `FileOffer`. Those classes describe them.
+    `host`, `token`, `public`, `embedders`, `guests` and `has_own_proxy` are passed to
+    `AuthMiddleware`, and `files`, `node_folders` and `membership` to `FileOffer`.
+    Those classes describe them.
 
     Attributes:
         instance: The folder for the server's data.
@@ -48,6 +50,7 @@ class Config:
     secrets: tuple[Path, ...] = ()
     proxies: tuple[str, ...] = ()
     membership: str | None = None
+    has_own_proxy: bool = False
 
 
 def create_app(config: Config) -> DocumentedApp:
@@ -65,6 +68,17 @@ def create_app(config: Config) -> DocumentedApp:
     app.config["MAX_CONTENT_LENGTH"] = config.limits.upload
     socketio = make_socketio(config.async_mode)
     runtime = Runtime(time.perf_counter, socketio.sleep, socketio.start_background_task)
+    is_public = config.public is not None or not is_loopback(config.host)
+    offer = FileOffer(config.files, config.node_folders, is_public, config.membership)
+    sender = SocketSender(socketio)
+    services = create_services(
+        config.instance,
+        config.limits,
+        runtime,
+        sender,
+        offer,
+        secrets=config.secrets,
+    )
     auth = AuthMiddleware(
         config.host,
         config.token,
@@ -73,23 +87,16 @@ def create_app(config: Config) -> DocumentedApp:
         runtime.now,
         runtime.sleep,
         config.guests,
-    )
-    is_public = config.public is not None or not is_loopback(config.host)
-    offer = FileOffer(config.files, config.node_folders, is_public, config.membership)
-    services = create_services(
-        config.instance,
-        config.limits,
-        runtime,
-        SocketSender(socketio),
-        offer,
-        secrets=config.secrets,
+        own_token=None if config.token else load_own_token(config.instance),
+        has_own_proxy=config.has_own_proxy,
     )
     app.extensions["ringscope"] = services
+    app.extensions["ringscope.auth"] = auth
     clients = RateLimiter(config.limits, runtime)
     serve_rest(app, services, auth, clients)
     app.register_blueprint(pages(config.static, "".join(config.public or ())))
     app.register_blueprint(vendor)
-    SocketApi(services, auth, clients).register(socketio)
+    SocketApi(services, auth, clients, sender).register(socketio)
     socketio.init_app(app)
     guarded = auth.wrap(tune_websockets(app.wsgi_app))
     app.wsgi_app = clients.throttle(guarded)  # type: ignore[assignment, method-assign]

@@ -34,6 +34,7 @@ from ringscope.server.web.auth import (
     guest_key_digest,
 )
 from ringscope.server.web.clients import RateLimiter
+from ringscope.server.web.for_visitors import hide_in_message, hide_in_notes, hide_in_response
 from ringscope.server.web.payload import parse_payload, parse_texts
 from ringscope.server.web.proxies import SCRIPT_SOURCE
 from ringscope.server.wire.common import Problem
@@ -74,7 +75,7 @@ def serve_rest(app: Flask, server: Services, auth: AuthMiddleware, clients: Rate
     app.url_rule_class = _LazyRule
     for route in ROUTES:
         name = f"{route.method} {route.path}"
-        handler = _handler(route, server, clients, auth.guests)
+        handler = _handler(route, server, clients, auth.admits_guests)
         app.add_url_rule(route.path, name, handler, methods=[route.method], strict_slashes=False)
     app.register_error_handler(ProblemError, lambda error: _problem(error.problem))
     app.register_error_handler(HTTPException, _http_problem)
@@ -100,7 +101,7 @@ def _handler(
             for name in _IGNORED_IF_EMPTY:
                 if payload.get(name) in ("", [""]):
                     note_empty_field(name)
-            return _reply(route, answer)
+            return _reply(route, answer, is_staff=caller.is_staff)
 
     return handle
 
@@ -170,13 +171,15 @@ def _body(route: Route, server: Services) -> dict[str, Any]:
 # --- answers -------------------------------------------------------------------------------------
 
 
-def _reply(route: Route, answer: Any) -> Response:
+def _reply(route: Route, answer: Any, *, is_staff: bool) -> Response:
     if answer is None:
         return Response(status=204)
-    response = _gzipped(answer) if isinstance(answer, GzippedGrading) else _plain(route, answer)
-    response.status_code = route.status
-    if route.status == 202 and answer.state != "running":
-        response.status_code = 200
+    status = 200 if route.status == 202 and answer.state != "running" else route.status
+    body = _result_first(answer)
+    if not is_staff:
+        body = hide_in_response(route, body)
+    response = _gzipped(body) if isinstance(body, GzippedGrading) else _plain(route, body)
+    response.status_code = status
     if route.location:
         path = route.location.format(answer)
         response.headers["Location"] = request.script_root + path
@@ -186,11 +189,15 @@ def _reply(route: Route, answer: Any) -> Response:
     return response
 
 
+def _result_first(answer: Any) -> Any:
+    """A person who reads a response should find the result before the long list of checks."""
+    if not isinstance(answer, Grading | RunGrade):
+        return answer
+    fields = msgspec.structs.asdict(answer)
+    return {name: fields[name] for name in _FIRST_FIELDS if name in fields} | fields
+
+
 def _plain(route: Route, answer: Any) -> Response:
-    if isinstance(answer, Grading | RunGrade):
-        # A person who reads the response should find the result before the long list of checks.
-        fields = msgspec.structs.asdict(answer)
-        answer = {name: fields[name] for name in _FIRST_FIELDS if name in fields} | fields
     if isinstance(answer, Iterator):
         first = next(answer, b"")  # Raise any early error before the status is sent.
         response = Response(chain([first], answer))
@@ -221,8 +228,9 @@ def _gzipped(answer: GzippedGrading) -> Response:
 
 def _problem(value: Problem) -> Response:
     headers = {"WWW-Authenticate": "Bearer"} if value.status == 401 else {}
+    body = value if request.environ.get(IS_STAFF) else hide_in_message(value)
     return Response(
-        msgspec.json.encode(value), value.status, headers, content_type="application/problem+json"
+        msgspec.json.encode(body), value.status, headers, content_type="application/problem+json"
     )
 
 
@@ -262,6 +270,8 @@ def _internal_error(error: Exception) -> Response:
 
 def _add_headers_and_compress(response: Response, auth: AuthMiddleware) -> Response:
     headers = response.headers
+    if not request.environ.get(IS_STAFF):
+        hide_in_notes(headers)
     headers.setdefault("X-Content-Type-Options", "nosniff")
     if not auth.embedders:
         headers.setdefault("X-Frame-Options", "DENY")  # This header cannot allow specific origins.

@@ -12,6 +12,7 @@ from collections.abc import Callable, Iterable
 from typing import Any
 
 import msgspec
+from engineio.payload import Payload
 from flask import request
 from flask_socketio import SocketIO
 from socketio.packet import Packet
@@ -29,11 +30,18 @@ from ringscope.server.web.auth import (
     key_digest,
 )
 from ringscope.server.web.clients import RateLimiter
+from ringscope.server.web.for_visitors import hide_in_message
 from ringscope.server.web.payload import parse_payload
 
 _log = logging.getLogger(__name__)
 #: A client with this many unread messages gets an error for each command until it catches up.
 _MAX_UNREAD = 16
+#: A client that polls cannot read during a batch of commands. So it may have an unread answer to
+#: each of them, as long as all answers together have fewer characters than this.
+_MAX_BATCH_CHARACTERS = 10_000_000
+#: The most packets in one request of a client that polls. Engine.IO drops a longer batch without an
+#: answer. Commands beyond the client's limit get an error, so this is well above that limit.
+_MAX_PACKETS = 500
 
 
 class Json:
@@ -66,6 +74,7 @@ def make_socketio(async_mode: str) -> SocketIO:
     """
     for name in ("engineio.server", "socketio.server"):
         logging.getLogger(name).setLevel(logging.CRITICAL)
+    Payload.max_decode_packets = _MAX_PACKETS
     return SocketIO(
         async_mode=async_mode,
         json=Json,
@@ -100,36 +109,60 @@ class _DebugStream(io.TextIOBase):
 
 
 def unread_packets(socketio: SocketIO, client: str) -> int:
-    """Return the number of packets queued for `client`, which is a Socket.IO session id.
-
-    Socket.IO has no API for this, so we read its private queues. No other code should do that.
-    """
-    server = socketio.server
-    connection = server.manager.eio_sid_from_sid(client, "/")
-    socket = server.eio.sockets.get(connection)
+    """Return the number of packets queued for `client`, which is a Socket.IO session id."""
+    socket = _find_socket(socketio, client)
     return int(socket.queue.qsize()) if socket is not None else 0
 
 
+def _find_socket(socketio: SocketIO, client: str) -> Any:
+    """Socket.IO has no API for a client's queue, so we read its private socket."""
+    server = socketio.server
+    return server.eio.sockets.get(server.manager.eio_sid_from_sid(client, "/"))
+
+
 class SocketSender:
-    """Sends messages over Socket.IO."""
+    """Sends messages over Socket.IO.
+
+    Attributes:
+        staff: The ids of the clients that get source lines and local paths.
+    """
 
     def __init__(self, socketio: SocketIO) -> None:
         self._socketio = socketio
+        self.staff: set[str] = set()
 
     def send(self, client: str, event: str, payload: object) -> None:
         """Emit the Socket.IO event `event` with `payload` to one client."""
-        self._socketio.emit(event, payload, to=client)
+        self._socketio.emit(event, self.prepare(client, payload), to=client)
+
+    def prepare(self, client: str, payload: object) -> object:
+        """Return `payload` as this client may see it."""
+        return payload if client in self.staff else hide_in_message(payload)
 
     def unread(self, client: str) -> int:
         """Return the number of messages queued for a client."""
         return unread_packets(self._socketio, client)
 
+    def is_congested(self, client: str, max_batch: int) -> bool:
+        """Return whether a client, which may send `max_batch` commands at once, must read first."""
+        unread = self.unread(client)
+        if unread < _MAX_UNREAD:
+            return False
+        socket = _find_socket(self._socketio, client)
+        if socket is None or socket.upgraded or unread >= _MAX_UNREAD + max_batch:
+            return True
+        queued = (packet.data for packet in list(socket.queue.queue) if packet and packet.data)
+        return sum(map(len, queued)) >= _MAX_BATCH_CHARACTERS
+
 
 class SocketApi:
     """Executes the commands of Socket.IO clients."""
 
-    def __init__(self, server: Services, auth: AuthMiddleware, clients: RateLimiter) -> None:
+    def __init__(
+        self, server: Services, auth: AuthMiddleware, clients: RateLimiter, sender: SocketSender
+    ) -> None:
         self._server = server
+        self._sender = sender
         self._auth = auth
         self._clients = clients
         self._callers: dict[str, Caller] = {}  # The connected clients, by session id.
@@ -150,30 +183,34 @@ class SocketApi:
         token = credentials.get("token")
         key = key_digest(credentials.get("guest"))
         client = _client()
-        address = address_of(request.environ)
+        rights = self._auth.find_rights(request.environ, token if isinstance(token, str) else None)
         self._callers[client] = Caller(
             client,
-            address,
-            trusted=self._auth.is_authorized(token if isinstance(token, str) else None, address),
+            address_of(request.environ),
+            trusted=rights.is_trusted,
             is_connected=lambda: client in self._callers,
             key=key,
-            is_guest=self._auth.guests and bool(key),
+            is_guest=self._auth.admits_guests and bool(key),
+            is_staff=rights.is_staff,
         )
+        if rights.is_staff:
+            self._sender.staff.add(client)
 
     def disconnect(self, reason: object = None) -> None:
         """Remove the disconnected client and its subscriptions."""
         self._callers.pop(_client(), None)
+        self._sender.staff.discard(_client())
         self._server.files.listeners.pop(_client(), None)
         self._server.broadcast.client_disconnected(_client())
 
     def _handler(self, command: Command) -> Callable[..., object]:
         """Return an event handler that executes `command` and returns its result or a `Problem`."""
 
-        def handle(*payloads: object) -> object:
+        def answer_to(payloads: tuple[object, ...]) -> object:
             try:
                 with self._clients.pending_command(_client()):
                     caller = self._caller()
-                    if self._server.sender.unread(caller.client) >= _MAX_UNREAD:
+                    if self._sender.is_congested(caller.client, self._server.limits.waiting):
                         raise too_many(
                             "your client has not read the server's earlier messages; read them, "
                             "then try again"
@@ -189,6 +226,9 @@ class SocketApi:
             except Exception:
                 _log.exception("%s failed", command.function.__name__)
                 return INTERNAL_ERROR
+
+        def handle(*payloads: object) -> object:
+            return self._sender.prepare(_client(), answer_to(payloads))
 
         return handle
 

@@ -3,7 +3,7 @@
 The modules `processes`, `limits`, `signals`, `files` and `shell` offer the same functions on every
 system. Begin with `processes`. C++ peers, programs with sockets, the grader's sandbox and the
 benchmarks use POSIX directly, and call `missing_posix` to report an unsupported system. This
-package uses only the standard library and `filelock`.
+package uses only the standard library, `filelock` and `psutil`.
 """
 
 import sys

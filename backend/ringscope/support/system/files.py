@@ -153,6 +153,23 @@ def cache_folders(shared: bool = False) -> list[Path]:
     return folders
 
 
+def is_private(file: Path) -> bool:
+    """Return whether `file` belongs to this user, and nobody else may use it."""
+    if sys.platform == "win32":
+        return True  # A file has the permissions of its folder there.
+    status = file.stat()
+    return status.st_uid == os.geteuid() and not status.st_mode & 0o077
+
+
+def make_private_folder(folder: Path) -> None:
+    """Create `folder` if it is missing, and let only this user open it. Raises `OSError`."""
+    folder.mkdir(0o700, parents=True, exist_ok=True)
+    # The folder may belong to another user, or be on a file system without modes.
+    with suppress(OSError):
+        if folder.stat().st_mode & 0o077:
+            folder.chmod(0o700)
+
+
 def is_writable(folder: Path) -> bool:
     """Return whether this process may create files in `folder`, which need not exist yet.
 

@@ -13,7 +13,8 @@ from ringscope.grading.advice.live_run import LiveRun
 from ringscope.peers.cpp.code import CppCode
 from ringscope.peers.cpp.statements import Span, Statement
 from ringscope.peers.cpp.tracing import Instrumented
-from ringscope.support.phrasing import blank_unprintable, join_words
+from ringscope.support.phrasing import join_words
+from ringscope.support.private_code import quote_code
 
 #: The number of equal replies that decide an operation in the course's tests.
 QUORUM = 2
@@ -126,4 +127,4 @@ def _describe_values(branch: Branch) -> str:
 
 def quote(text: str) -> str:
     """Return C++ code in backticks, shortened for use in a sentence."""
-    return f"`{blank_unprintable(shorten(text, _MAX_QUOTED_CHARACTERS, placeholder=' …'))}`"
+    return quote_code(shorten(text, _MAX_QUOTED_CHARACTERS, placeholder=" …"))

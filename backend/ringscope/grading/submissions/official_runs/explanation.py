@@ -56,6 +56,7 @@ from ringscope.simulation.hosts.cpp_host import CppHost
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.observed_run import deferred_gc
 from ringscope.simulation.scenario import Scenario
+from ringscope.support.private_code import quote_code
 
 #: The number of seeds with which live runs try to reproduce a failure of the official runs.
 _LIVE_SEEDS = 12
@@ -285,7 +286,7 @@ def _leads_to(error: FaultyLine, known: Cause, report: CrashReport, scenario: Sc
 
 
 def _memory_warning(line: FaultyLine) -> Cause:
-    finding = f"`{line.source}` {line.error}. {MAY_BE_UNRELATED}"
+    finding = f"{quote_code(line.source)} {line.error}. {MAY_BE_UNRELATED}"
     return defects.MEMORY_ERROR.cause(finding, place=line.location)
 
 

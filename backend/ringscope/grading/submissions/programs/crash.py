@@ -31,6 +31,7 @@ from ringscope.peers.cpp.text import FRAMEWORK
 from ringscope.simulation.scenario import ScenarioError
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.phrasing import blank_unprintable
+from ringscope.support.private_code import quote_code
 
 #: The maximum length of a quoted source line, and of the end of the error output that is read.
 _MAX_QUOTED_CHARS = 160
@@ -155,7 +156,7 @@ class FaultyLine(NamedTuple):
         return f"{self.file}:{self.line}"
 
     def __str__(self) -> str:
-        return f"{self.location} in {self.function}: `{self.source}` {self.error}."
+        return f"{self.location} in {self.function}: {quote_code(self.source)} {self.error}."
 
 
 class CrashReport(NamedTuple):
@@ -506,7 +507,7 @@ def _abort_reason(last_words: str) -> str:
         detail = f" ({_quote(thrown[2])})" if thrown[2] else ""
         return f"throws {_quote(thrown[1])}{detail}, which is never caught"
     if failed := re.search("Assertion [`'](.*)' failed", last_words):
-        return f"fails the assertion {_quote(failed[1])}"
+        return f"fails the assertion {quote_code(_quote(failed[1]))}"
     return ""
 
 
