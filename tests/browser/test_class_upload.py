@@ -21,6 +21,7 @@ from tests.server.jobs.test_class_settings import (
 from ringscope.cli import main
 
 from .test_access import serious_in_both_themes, tab_to
+from .test_hand_ins import cancel_when_sent
 from .test_logs import begin_new_class, confirm, drop
 
 pytestmark = NEEDS_MAKE
@@ -53,7 +54,6 @@ def test_attached_log_changes_no_grade_of_a_dropped_zip(open_page, tmp_path, mon
     monkeypatch.chdir(tmp_path)
     page = open_page("/grade")
     drop(page, files)
-    expect(page.get_by_role("dialog")).to_contain_text("students control the driver")
     confirm(page)
     expect(page.get_by_role("region", name="Settings")).to_contain_text("Skeleton: none")
     assert_same_as_shell(page, ["50", "50", "50"], "submissions.zip")
@@ -102,23 +102,22 @@ def test_folder_is_graded_with_a_skeleton_after_a_refusal(open_page, tmp_path, m
 
 
 def test_staff_confirm_a_correction_for_new_work_and_keep_a_change_in_canvas(open_page):
-    def upload(first_work, second_grade):
-        rows = f"Points Possible,,,90\nEve,201,A,20\nFay,202,A,{second_grade}\n"
-        works = {"eve_201_501_a.zip": zipped(first_work), "fay_202_502_a.zip": zipped(LOGS)}
-        page = open_page("/grade")
+    def upload(first_work, second_grade, number):
+        rows = f"Points Possible,,,90\nEve,201,A,\nFay,202,A,{second_grade}\n"
+        works = {f"eve_201_{number}_a.zip": zipped(first_work), "fay_202_502_a.zip": zipped(LOGS)}
         drop(page, {
             "submissions.zip": zipped(works),
             "grades.csv": f"Student,ID,Section,MP2 (5)\n{rows}".encode(),
             "corrections.csv": b"student,assignment,points,reason\n201,,20,Late\n",
         })  # fmt: skip
-        confirm(page)
+        page.get_by_role("dialog").get_by_role("button", name="Grade", exact=True).click()
         expect(page.get_by_role("region", name="Table for Canvas")).to_be_visible()
-        return page
 
-    upload(LOGS, 43)
-    page = upload(LOGS | {"delete.log": DELETE}, 70)
-    kept = page.get_by_role("list", name="Grades that were changed in Canvas")
-    expect(kept).to_have_text("Fay (202): 70, not 43")
+    page = open_page("/grade")
+    upload(LOGS, "", 501)
+    upload(LOGS | {"delete.log": DELETE}, 70, 503)
+    kept = page.get_by_role("list", name="Grades that stay in Canvas")
+    expect(kept).to_have_text("Fay (202): 70 in Canvas, 43 here")
     doubt = page.get_by_role("group", name="Correction for 201")
     expect(doubt).to_contain_text("20 of 90")
     assert serious_in_both_themes(page) == []
@@ -165,6 +164,17 @@ def test_staff_continue_a_class_from_its_page_or_by_choosing_it(open_page, tmp_p
     assert serious_in_both_themes(page) == []
     grade(page, ["10", "50", "50"])
     assert page.url == address
+
+
+def test_cancel_ends_the_job_that_grades_programs(open_page):
+    page = open_page("/grade")
+    drop(page, {"cancelled.zip": zipped(canvas(PROJECT, PROJECT))})
+    page.get_by_role("dialog").get_by_role("button", name="Grade", exact=True).wait_for()
+    cancel_when_sent(page)
+    with page.expect_request(lambda request: request.method == "DELETE") as cancellation:
+        confirm(page)
+    expect(page.get_by_text("Upload cancelled")).to_be_visible()
+    assert page.request.get(cancellation.value.url).json()["state"] == "cancelled"
 
 
 def test_own_project_is_graded_without_a_question(open_page):

@@ -380,12 +380,6 @@ def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) ->
     confirm(page)
     expect(page.get_by_role("list", name="Corrections")).to_contain_text("67.5 of 90. on appeal")
 
-    visit(page, "/grade")
-    drop(page, {"submissions (1).zip": content.getvalue(), "grades.csv": roster})
-    confirm(page)
-    page.get_by_role("button", name="Apply 1 earlier correction").click()
-    expect(page.get_by_role("list", name="Corrections")).to_contain_text("67.5 of 90. on appeal")
-
     # The message about a changed maximum recommends this form.
     page.get_by_role("combobox", name="Student").select_option("Ann (101)")
     page.get_by_role("textbox", name="Points out of 90").fill("60 of 90")

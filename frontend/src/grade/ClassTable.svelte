@@ -36,6 +36,7 @@
   const order = $derived(readOrder(route.order));
   const rows = $derived(sorted(found, order, route.rubric));
   const sorting = (column: SortColumn) => (order.column !== column ? "none" : order.down ? "descending" : "ascending");
+  const isCorrected = ({ sets }: Submission) => sets.some((set) => set.verdict?.id === "correction");
 
   function replayOf(submission: Submission, check: Check): string | null {
     const logs = submission.sets.flatMap((set) => set.logs);
@@ -70,7 +71,7 @@
     {/if}
   {:else}
     <span class="quiet">
-      {submission.sets.some((set) => set.verdict?.id === "correction") ? "corrected by staff" : "none"}
+      {isCorrected(submission) ? "–" : "none"}
     </span>
   {/each}
   {#if checks.length > MAX_LISTED}<span class="quiet">+{checks.length - MAX_LISTED}</span>{/if}
@@ -115,7 +116,10 @@
       <tbody>
         {#each rows as submission (submission.number)}
           <tr>
-            <th scope="row" class="wrap"><a {...link(submissionRoute(submission, route))}>{submission.name}</a></th>
+            <th scope="row" class="wrap">
+              <a {...link(submissionRoute(submission, route))}>{submission.name}</a>
+              {#if isCorrected(submission)}<span class="pill small corrected">corrected by staff</span>{/if}
+            </th>
             {#each sections as { kind, rubric } (kind + rubric)}
               {const section = $derived(sectionOf(submission, kind, rubric))}
               <td
@@ -190,6 +194,11 @@
   }
   .number {
     white-space: nowrap;
+  }
+  .corrected {
+    background: var(--accent-soft);
+    color: var(--text);
+    font-weight: 400;
   }
   .lost {
     min-width: 12rem;

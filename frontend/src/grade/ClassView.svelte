@@ -12,6 +12,7 @@
   import { filterSubmissions } from "./classStats";
   import ClassTable from "./ClassTable.svelte";
   import ForStaff from "./ForStaff.svelte";
+  import HandIns from "./HandIns.svelte";
   import Overview from "./Overview.svelte";
   import StrictCanGiveMore from "./StrictCanGiveMore.svelte";
   import SubmittedFiles from "./SubmittedFiles.svelte";
@@ -20,7 +21,7 @@
     submissions: readonly Submission[];
     route: GradeRoute;
     grading: LogGrading;
-    /** Called with the updated grading after staff correct a grade or change an export setting. */
+    /** Called with the updated grading after staff correct a grade, withdraw a hand-in or change the export. */
     onchange: (grading: LogGrading) => void;
   }
   let { submissions, route, grading, onchange }: Props = $props();
@@ -49,6 +50,7 @@
 </div>
 
 <Assignment {grading} />
+<HandIns {grading} {onchange} />
 <Account {grading} {onchange} />
 <ForStaff {submissions} {route} {grading} {onchange} />
 <SubmittedFiles sets={grading.sets} />

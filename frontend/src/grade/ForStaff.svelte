@@ -1,11 +1,12 @@
 <script lang="ts">
   /** Tools for course staff: report downloads, a link for each student, grade corrections, and similar solutions. */
   import { formatUrl, type GradeRoute, IS_SITE } from "../routing/routes";
-  import { chooseForClass, readProgramGrading, readReport } from "../run/api";
+  import { readProgramGrading, readReport } from "../run/api";
   import type { Submission } from "../run/submissions";
   import { csvFile, download } from "../ui/download";
   import { showToast } from "../ui/toasts.svelte";
-  import type { LogGrading, StaffChoices } from "../wire";
+  import type { LogGrading } from "../wire";
+  import { type Choose, saveChoices } from "./classChanges";
   import Corrections from "./Corrections.svelte";
   import PlatformExport from "./PlatformExport.svelte";
   import { pageOf, submissionRoute } from "./staff.svelte";
@@ -31,22 +32,14 @@
   const jobId = $derived(grading.uploads?.at(-1) ?? id);
   const job = $derived(isProgramGrading ? readProgramGrading(jobId) : null);
 
+  const read = (file: string) => readReport(isProgramGrading ? "grade-program" : "grade-log", id, file);
   const save = (file: string) =>
-    readReport(isProgramGrading ? "grade-program" : "grade-log", id, file).then(
+    read(file).then(
       (content) => download(file, content),
       (error: Error) => showToast(error.message, "Not downloaded", "bad"),
     );
 
-  /** Send changed corrections or export settings to the server. Resolves to false, with a toast, if that fails. */
-  async function choose(choices: Partial<StaffChoices>): Promise<boolean> {
-    try {
-      onchange(await chooseForClass(grading, choices));
-      return true;
-    } catch (error) {
-      showToast((error as Error).message, "Not changed", "bad");
-      return false;
-    }
-  }
+  const choose: Choose = (changes) => saveChoices(grading, changes, onchange);
 
   function saveLinks() {
     const rows = submissions.map((submission) => [
@@ -65,7 +58,13 @@
 </div>
 {#if sheet}
   {#each exports as table (table.form)}
-    <PlatformExport {table} {sheet} {choose} save={() => save(`${table.form}.csv`)} />
+    <PlatformExport
+      {table}
+      {sheet}
+      {choose}
+      read={() => read(`${table.form}.csv`)}
+      save={() => save(`${table.form}.csv`)}
+    />
   {/each}
   <Corrections {sheet} work={grading.corrected_work ?? []} {choose} />
 {/if}

@@ -14,6 +14,7 @@
   import Assignment from "./Assignment.svelte";
   import ChooseLogs from "./ChooseLogs.svelte";
   import ClassView from "./ClassView.svelte";
+  import HandIns from "./HandIns.svelte";
   import { staff } from "./staff.svelte";
   import StoredClasses from "./StoredClasses.svelte";
   import SubmissionView from "./SubmissionView.svelte";
@@ -116,10 +117,12 @@
     <div class="skeleton" style:height="4rem" aria-hidden="true"></div>
     <div class="skeleton" style:height="24rem" aria-hidden="true"></div>
   {:else if chosen}
-    {#if submissions.length === 1}{#if grading.sheet}<AddWork {grading} />{/if}<Assignment {grading} /><Account
-        {grading}
-        {onchange}
-      />{/if}
+    {#if submissions.length === 1}
+      {#if grading.sheet}<AddWork {grading} />{/if}
+      <Assignment {grading} />
+      <HandIns {grading} {onchange} />
+      <Account {grading} {onchange} />
+    {/if}
     {#key `${grading.id} ${chosen.number}`}<SubmissionView
         submission={chosen}
         all={submissions}

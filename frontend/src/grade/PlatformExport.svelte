@@ -2,18 +2,22 @@
   /**
    * Exports grades to a learning platform such as Canvas.
    *
-   * Staff choose the assignments and their gradebook columns, and see which existing grades the import would replace.
+   * Staff choose the assignments and their gradebook columns, see which existing grades the import would replace, and
+   * decide about those that Ringscope did not give.
    */
   import { plural } from "../run/phrasing";
   import type { MarkSheet, PlatformTable, StaffChoices } from "../wire";
+  import { type Choose, onFirstClick } from "./classChanges";
 
   interface Props {
     table: PlatformTable;
     sheet: MarkSheet;
-    choose: (choices: Partial<StaffChoices>) => void;
+    choose: Choose;
+    /** Fetches the CSV file of the table. */
+    read: () => Promise<Blob>;
     save: () => void;
   }
-  let { table, sheet, choose, save }: Props = $props();
+  let { table, sheet, choose, read, save }: Props = $props();
 
   const KINDS = ["mp1", "mp2"] as const;
   const NEW_COLUMN = "new";
@@ -21,15 +25,36 @@
   const MAX_EXPANDED_CHANGES = 10;
   const handedIn = $derived(KINDS.filter((kind) => kind in sheet.maxima));
   const exported = $derived(KINDS.filter((kind) => table.assignments.includes(kind)));
+  const isEmpty = $derived(hasNoRows(table));
+  let saveButton: HTMLElement;
 
-  function chooseColumn(kind: string, title: string) {
-    const others = sheet.choices.columns.filter((column) => /^mp[12]=/.test(column) && !column.startsWith(`${kind}=`));
-    choose({ columns: [...others, `${kind}=${title}`] });
+  async function hasNoRows({ problem, changes }: PlatformTable): Promise<boolean> {
+    if (problem || changes.length) return false;
+    // If the file cannot be read, its download reports the reason.
+    const text = await read().then(
+      (file) => file.text(),
+      () => null,
+    );
+    return text !== null && !text.trim().includes("\n");
   }
 
-  function chooseAssignments(kinds: string) {
-    const assignments = KINDS.filter((kind) => kinds.includes(kind));
-    choose({ assignments });
+  /** Save the choice in `select`. If it is not saved, show the value `stored` again. */
+  async function chooseIn(select: HTMLSelectElement, stored: string, changes: Partial<StaffChoices>) {
+    if (!(await choose(changes))) select.value = stored;
+  }
+
+  function chooseColumn(kind: (typeof KINDS)[number], select: HTMLSelectElement) {
+    const others = sheet.choices.columns.filter((column) => /^mp[12]=/.test(column) && !column.startsWith(`${kind}=`));
+    void chooseIn(select, columnOf(kind), { columns: [...others, `${kind}=${select.value}`] });
+  }
+
+  function chooseAssignments(select: HTMLSelectElement) {
+    const assignments = KINDS.filter((kind) => select.value.includes(kind));
+    void chooseIn(select, exported.join(), { assignments });
+  }
+
+  async function replaceGrades() {
+    if (await choose({ replaces_grades: true })) saveButton?.focus();
   }
 
   function columnOf(kind: (typeof KINDS)[number]): string {
@@ -41,14 +66,14 @@
 <section class="stack box" aria-label="Table for {table.platform}">
   <div class="apart">
     <h2>Export to {table.platform}</h2>
-    <button onclick={save} disabled={!!table.problem}>For {table.platform}</button>
+    <button bind:this={saveButton} onclick={save} disabled={!!table.problem}>For {table.platform}</button>
   </div>
   {#if handedIn.length > 1 || table.choices.length}
     <div class="row">
       {#if handedIn.length > 1}
         <label>
           Assignment
-          <select value={exported.join()} onchange={(event) => chooseAssignments(event.currentTarget.value)}>
+          <select value={exported.join()} onchange={(event) => chooseAssignments(event.currentTarget)}>
             {#each handedIn as kind (kind)}<option value={kind}>{kind.toUpperCase()}</option>{/each}
             <option value={KINDS.join()}>Both</option>
           </select>
@@ -57,7 +82,7 @@
       {#each table.choices.length ? exported : [] as kind (kind)}
         <label>
           Column for {kind.toUpperCase()}
-          <select value={columnOf(kind)} onchange={(event) => chooseColumn(kind, event.currentTarget.value)}>
+          <select value={columnOf(kind)} onchange={(event) => chooseColumn(kind, event.currentTarget)}>
             <option value="" disabled>Choose one</option>
             {#each table.choices as title (title)}<option value={title}>{title}</option>{/each}
             <option value={NEW_COLUMN}>A new column</option>
@@ -67,20 +92,27 @@
     </div>
   {/if}
   {#if table.kept?.length}
-    <div class="notice doubtful">
+    <div class="stack notice doubtful">
       <p>
-        These grades were changed in {table.platform}, so the table leaves them out. To replace one, enter a new
-        correction.
+        {table.platform} has {plural(table.kept.length, "grade")} that did not come from this class. The table does not change
+        such a grade, unless you replace all of them here, or enter a new correction for the student.
       </p>
-      <ul aria-label="Grades that were changed in {table.platform}">
+      <ul aria-label="Grades that stay in {table.platform}">
         {#each table.kept as { student, column, before, after }, index (index)}
           <li class="wrap">
-            {student}{exported.length > 1 ? `, ${column}` : ""}: <b>{before || "no grade"}</b>, not {after}
+            {student}{exported.length > 1 ? `, ${column}` : ""}: <b>{before || "no grade"}</b> in {table.platform}, {after}
+            here
           </li>
         {/each}
       </ul>
+      <p><button onclick={onFirstClick(replaceGrades)}>Replace these grades</button></p>
     </div>
   {/if}
+  {#await isEmpty then hasOnlyHeadings}
+    {#if hasOnlyHeadings}
+      <p class="notice" role="status">The table has no rows, so there is nothing to import into {table.platform}.</p>
+    {/if}
+  {/await}
   {#if table.remarks.length}<p class="quiet wrap">{table.remarks.join(" ")}</p>{/if}
   {#if table.changes.length}
     <details open={table.changes.length <= MAX_EXPANDED_CHANGES}>

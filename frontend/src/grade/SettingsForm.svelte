@@ -45,7 +45,7 @@
             onchange={resetOptions}
             required
           />
-          {id ? `Continue ${title}` : "Begin a new class, for another hand-in"}
+          {id ? `Continue ${title}` : "Begin a new class"}
         </label>
       {/each}
     </fieldset>
@@ -120,11 +120,8 @@
       many
       bind:files={settings.skeleton}
     />
-    {#if !isContinued && !settings.skeleton.length && settings.language !== "python"}
-      <p class="notice doubtful">
-        {#if proposal.needs_skeleton}Submissions without a Makefile need the skeleton.{/if}
-        Without a skeleton, students control the driver of their C++ program, so they can forge their points.
-      </p>
+    {#if proposal.needs_skeleton && !isContinued && !settings.skeleton.length && settings.language !== "python"}
+      <p class="notice doubtful">Submissions without a Makefile need the skeleton.</p>
     {/if}
     <FileField
       name="Tests"

@@ -1,13 +1,14 @@
 <script lang="ts">
   /** A dialog that shows the settings or progress of an upload, or the reason why it failed. */
   import { formatCount, plural } from "../run/phrasing";
+  import { takeFocus } from "../ui/focus";
   import Modal from "../ui/Modal.svelte";
   import SettingsForm from "./SettingsForm.svelte";
   import { upload } from "./upload.svelte";
+  import Waiting from "./Waiting.svelte";
 
   const phase = $derived(upload.phase);
   const TITLES = {
-    idle: "",
     packing: "Packing",
     sending: "Sending",
     reading: "Reading",
@@ -15,17 +16,27 @@
     building: "Building and running",
     grading: "Grading",
     rejected: "Not graded:",
+    uncancelled: "Not fully cancelled:",
   };
+
+  // Only the first dialog of an upload knows where the focus was, and a cancellation replaces that dialog.
+  $effect(() => {
+    if (phase.name === "cancelling" || phase.name === "uncancelled") return () => void takeFocus();
+  });
 </script>
 
-{#if phase.name !== "idle"}
+{#if phase.name === "cancelling"}
+  <Waiting title="Cancelling {upload.label}">
+    The server has received the upload, so it must be taken back. Keep this page open.
+  </Waiting>
+{:else if phase.name !== "idle"}
   <Modal
     title="{TITLES[phase.name]} {upload.label}"
     width="32rem"
-    button={phase.name === "rejected" ? "Close" : "Cancel"}
+    button={"problem" in phase ? "Close" : "Cancel"}
     onclose={() => upload.cancel()}
   >
-    {#if phase.name === "rejected"}
+    {#if "problem" in phase}
       <p class="notice bad" role="alert">{phase.problem.detail || phase.problem.title}</p>
     {:else if phase.name === "confirming"}
       <SettingsForm refusal={phase.refusal} />

@@ -4,6 +4,15 @@ import type { CorrectedWork, Correction } from "../wire";
 /** Return the correction for the work that the page shows. */
 export const confirmed = (correction: Correction): Correction => ({ ...correction, work: ["current"] });
 
+/** With a bonus, a correction may give this many times the maximum. The server has the same limit. */
+const MAX_BONUS_FACTOR = 2;
+
+/** Return why a correction cannot give `points`, or "" if it can. `maximum` is undefined if the class has none. */
+export function explainExcess(points: number, maximum: number | undefined): string {
+  if (!maximum || points <= MAX_BONUS_FACTOR * maximum) return "";
+  return `${points} of ${maximum} is too much. With a bonus, you can give at most ${MAX_BONUS_FACTOR * maximum} points.`;
+}
+
 export const pointsOf = ({ points, max }: Correction): string =>
   typeof points === "number" && max ? `${points} of ${max}` : `${points}`;
 

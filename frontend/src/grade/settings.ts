@@ -37,6 +37,13 @@ export function optionsOf(proposal: Proposal, classWork?: Settings["work"]) {
   return { ...unset, work, kind, language, attempt };
 }
 
+/** Return what an upload brings into a continued class besides the work. A withdrawal does not take that back. */
+export function listExtras(settings: Settings): string[] {
+  const files = (["roster", "corrections", "skeleton", "tests"] as const).filter((field) => settings[field].length);
+  const hasOptions = (["language", "attempt", "edition", "logs"] as const).some((option) => settings[option]);
+  return hasOptions ? [...files, "settings"] : files;
+}
+
 /** Return the path and the files, by form field, of the request that grades `files`. */
 export function requestOf(
   files: readonly FileWithPath[],

@@ -1,9 +1,15 @@
-/** Uploads logs or C++ programs for grading, and tracks the progress for `UploadDialog`. */
+/**
+ * Uploads logs or C++ programs for grading, and tracks the progress for `UploadDialog`.
+ *
+ * A cancelled upload must leave its class as it was. Once the server has the whole request, closing the connection
+ * would leave us without an answer on whether it was stored. So from then on we wait for the answer, and undo it.
+ */
 import { gradeRoute } from "../routing/routes";
 import { router } from "../routing/router.svelte";
 import {
   ApiError,
   cancelProgramGrading,
+  deleteGrading,
   listClasses,
   mayGradePrograms,
   problem,
@@ -11,12 +17,14 @@ import {
   readLog,
   readProgramGrading,
   sendFiles,
+  withdrawHandIn,
 } from "../run/api";
+import { joinWords } from "../run/phrasing";
 import { showToast } from "../ui/toasts.svelte";
 import type { LogGrading, Problem, ProgramGrading, Proposal } from "../wire";
 import { detailsOf, titleOf } from "./classNames";
 import { type FileWithPath, folderOf, labelOf, splitTables, withoutBuildOutputs, withoutHidden, zip } from "./files";
-import { NO_PROGRAMS, optionsOf, requestOf, type Settings, settingsOf } from "./settings";
+import { listExtras, NO_PROGRAMS, optionsOf, requestOf, type Settings, settingsOf } from "./settings";
 import { staff } from "./staff.svelte";
 
 export type Phase =
@@ -24,9 +32,9 @@ export type Phase =
   | { readonly name: "packing"; readonly done: number; readonly of: number }
   | { readonly name: "building"; readonly done: number; readonly of: number; readonly warnings: readonly string[] }
   | { readonly name: "sending"; readonly share: number }
-  | { readonly name: "reading" | "grading" }
+  | { readonly name: "reading" | "grading" | "cancelling" }
   | { readonly name: "confirming"; readonly refusal: Problem | null }
-  | { readonly name: "rejected"; readonly problem: Problem };
+  | { readonly name: "rejected" | "uncancelled"; readonly problem: Problem };
 
 /** A stored class, as the form offers it. */
 export interface ClassChoice {
@@ -57,6 +65,22 @@ const NO_LOGS = "There is no log or program among the files.";
 
 const refusal = (title: string, detail: string) => new ApiError(problem(NO_STATUS, title, detail));
 
+/** Return whether the server has answered that it does not accept the upload. It has then stored nothing. */
+const isRefused = (error: unknown): boolean =>
+  error instanceof ApiError && error.problem.status >= 400 && error.problem.status < 500;
+
+/** Resolve when it is time for the next status request, or as soon as the user cancels. */
+function pause(signal: AbortSignal): Promise<void> {
+  return new Promise((resolve) => {
+    const end = () => {
+      signal.removeEventListener("abort", end);
+      resolve();
+    };
+    setTimeout(end, POLL_INTERVAL_MS);
+    signal.addEventListener("abort", end);
+  });
+}
+
 const choiceOf = ({ id, rules }: LogGrading): ClassChoice => ({
   id,
   title: "this class",
@@ -83,10 +107,14 @@ class Upload {
   unclear: { readonly grading: string; readonly file: File } | null = $state.raw(null);
   /** The last uploaded class. It is kept so that staff can grade it again with other settings. */
   draft: Draft | null = $state.raw(null);
+  /** The class that the last upload has continued, and the hand-in that it has added, or 0 for none. */
+  continued: { readonly grading: string; readonly handIn: number } | null = $state.raw(null);
   /** The zip of each packed folder, which is sent once for the proposal and again for grading. */
   private archives = new WeakMap<readonly FileWithPath[], File>();
   private singleLog: File | null = null;
   private stop = new AbortController();
+  /** Whether the server has all files of the upload in progress, so that it may store their grades. */
+  private isSent = false;
 
   /**
    * Upload files and open their grades. Does nothing if an upload is already in progress.
@@ -95,7 +123,7 @@ class Upload {
    * `phase`. If staff add the files to the class `target`, even one student's work is confirmed.
    */
   async start(dropped: Promise<readonly FileWithPath[]> | readonly FileWithPath[], target?: LogGrading): Promise<void> {
-    if (!["idle", "rejected"].includes(this.phase.name)) return;
+    if (this.phase.name !== "idle" && this.phase.name !== "rejected") return;
     this.draft = null;
     await this.attempt(async (signal) => {
       const { files, ...tables } = splitTables(withoutBuildOutputs(withoutHidden(await dropped)));
@@ -108,7 +136,12 @@ class Upload {
           `A server never runs a node from an upload. On your own machine, run: ringscope serve ${shellWord(files[0]!.path)}`,
         );
       const form = await this.form({ file: files, roster: tables.roster }, signal);
-      const proposal: Proposal = await this.send("/grade-proposal", form, signal, "reading");
+      const proposal: Proposal = await sendFiles(
+        "/grade-proposal",
+        form,
+        (share) => this.showProgress(share, "reading"),
+        signal,
+      );
       const canBuild = await mayGradePrograms();
       const classes = target ? [choiceOf(target)] : await listChoices(proposal);
       signal.throwIfAborted();
@@ -150,57 +183,137 @@ class Upload {
       const form = new FormData();
       form.append("log", typeof log === "string" ? await readLog(log) : log, name);
       form.append("conf", scenario);
-      this.finish(await this.send("/grade-log", form, signal));
+      const grading = await this.send<LogGrading>("/grade-log", form, signal);
+      if (grading && !signal.aborted) this.finish(grading);
     });
   }
 
   /** Cancel the upload in progress, or dismiss the error of a failed upload. */
   cancel(): void {
+    // One student's upload changes no class, so nobody has to wait until it is taken back.
+    const mustWait = this.isSent && this.draft !== null;
     this.stop.abort();
-    this.phase = { name: "idle" };
+    this.phase = { name: mustWait ? "cancelling" : "idle" };
+  }
+
+  /** Forget the last upload, because its class has changed. Grading its files again would undo a withdrawal. */
+  forget(): void {
+    this.draft = null;
+    this.continued = null;
   }
 
   private async attempt(grade: (signal: AbortSignal) => Promise<void>): Promise<void> {
     const { signal } = (this.stop = new AbortController());
+    this.isSent = false;
     this.phase = { name: "sending", share: 0 };
+    let failure: unknown = null;
     try {
       await grade(signal);
     } catch (error) {
-      if (!signal.aborted) this.fail(error);
+      failure = error;
+    }
+    if (signal !== this.stop.signal) return; // The user has cancelled, and has begun another upload.
+    this.isSent = false;
+    if (signal.aborted) this.endCancellation(failure);
+    else if (failure) this.fail(failure);
+  }
+
+  private endCancellation(failure: unknown): void {
+    if (this.phase.name !== "cancelling") return;
+    if (failure) {
+      const detail = `The upload may be stored. Reload the page, and check the class. ${(failure as Error).message}`;
+      this.showUncancelled(detail);
+    } else {
+      this.phase = { name: "idle" };
+      showToast(`The work in ${this.label} does not count.`, "Upload cancelled");
     }
   }
 
-  private send<T>(
-    path: string,
-    form: FormData,
-    signal: AbortSignal,
-    next: "reading" | "grading" = "grading",
-  ): Promise<T> {
+  private showUncancelled(detail: string): void {
+    this.phase = { name: "uncancelled", problem: problem(NO_STATUS, "Not fully cancelled", detail) };
+  }
+
+  private showProgress(share: number, next: "reading" | "grading"): void {
+    this.phase = share < 1 ? { name: "sending", share } : { name: next };
+  }
+
+  /**
+   * Send files for grading. `signal` aborts the request only until the server has all of it.
+   *
+   * Resolves to null if the user has cancelled and the server has refused the upload.
+   */
+  private async send<T>(path: string, form: FormData, signal: AbortSignal): Promise<T | null> {
     signal.throwIfAborted();
-    return sendFiles(
-      path,
-      form,
-      (share) => (this.phase = share < 1 ? { name: "sending", share } : { name: next }),
-      signal,
-    );
+    const transfer = new AbortController();
+    signal.addEventListener("abort", () => {
+      if (!this.isSent) transfer.abort();
+    });
+    const onProgress = (share: number) => {
+      if (signal.aborted) return;
+      this.isSent = share >= 1;
+      this.showProgress(share, "grading");
+    };
+    try {
+      return await sendFiles<T>(path, form, onProgress, transfer.signal);
+    } catch (error) {
+      if (signal.aborted && isRefused(error)) return null;
+      throw error;
+    }
   }
 
   private async grade(files: readonly FileWithPath[], settings: Settings, signal: AbortSignal): Promise<void> {
     const [path, fields] = requestOf(files, settings);
     const form = await this.form(fields, signal);
-    if (settings.work === "logs") return this.finish(await this.send(path, form, signal));
-    let grading: ProgramGrading = await this.send(path, form, signal);
-    while (grading.state === "running") {
-      this.phase = { name: "building", done: grading.done, of: grading.total, warnings: grading.warnings ?? [] };
-      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
-      grading = await readProgramGrading(grading.job);
-      if (signal.aborted) return void (await cancelProgramGrading(grading.job));
+    let grading: LogGrading | null;
+    if (settings.work === "logs") grading = await this.send<LogGrading>(path, form, signal);
+    else grading = await this.gradePrograms(path, form, signal);
+    if (!grading) return;
+    if (signal.aborted) return this.takeBack(grading, settings);
+    this.finish(grading);
+    if (settings.continued) this.continued = { grading: grading.id, handIn: grading.hand_in };
+  }
+
+  /** Start a job, and return its grades. Resolves to null if the user has cancelled it before it stored them. */
+  private async gradePrograms(path: string, form: FormData, signal: AbortSignal): Promise<LogGrading | null> {
+    let job = await this.send<ProgramGrading>(path, form, signal);
+    if (!job) return null;
+    while (job.state === "running") {
+      if (!signal.aborted) {
+        this.phase = { name: "building", done: job.done, of: job.total, warnings: job.warnings ?? [] };
+        await pause(signal);
+      }
+      // A job that has ended keeps its result, so only its final state shows whether the cancellation came in time.
+      if (signal.aborted) await cancelProgramGrading(job.job);
+      job = await readProgramGrading(job.job);
     }
-    if (grading.state !== "done") throw refusal("Not graded", grading.error ?? "The grading was cancelled.");
-    this.finish(await readGrading(grading.grading));
+    if (job.state === "done") return { ...(await readGrading(job.grading)), hand_in: job.hand_in };
+    if (signal.aborted) return null;
+    throw refusal("Not graded", job.error ?? "The grading was cancelled.");
+  }
+
+  /** Undo an upload that the server has stored although the user has cancelled it. */
+  private async takeBack(grading: LogGrading, settings: Settings): Promise<void> {
+    if (!settings.continued) return void (await deleteGrading(grading.id));
+    this.continued = null;
+    try {
+      this.newest = grading.hand_in ? await withdrawHandIn(grading.id, grading.hand_in) : grading;
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      this.finish(grading);
+      const reason = `It could not be withdrawn: ${error.message}`;
+      return this.showUncancelled(`The server has stored the upload as hand-in ${grading.hand_in}. ${reason}`);
+    }
+    const extras = listExtras(settings);
+    if (!extras.length) return;
+    router.go(gradeRoute(grading.id));
+    this.showUncancelled(
+      `The upload has added no work to the class. But the server had already stored its ${joinWords(extras)}, ` +
+        "and the class keeps that change. Check the grades.",
+    );
   }
 
   private finish(grading: LogGrading): void {
+    this.continued = null;
     this.newest = grading;
     this.draft &&= { ...this.draft, grading: grading.id };
     const isUnclear = grading.sets.length === 1 && grading.sets[0]!.needs_scenario;

@@ -358,8 +358,9 @@ export function chooseForClass(grading: LogGrading, changes: Partial<StaffChoice
   const body = { ...previous, ...changes, previous };
   return post(`/grade-log/${encodeURIComponent(grading.id)}/choices`, body);
 }
-export const settleOmitted = (id: string, decision: "apply" | "decline"): Promise<LogGrading> =>
-  post(`/grade-log/${encodeURIComponent(id)}/omitted`, { decision });
+/** Take back a hand-in of a class of logs or programs, and return the class without that work. */
+export const withdrawHandIn = (id: string, number: number): Promise<LogGrading> =>
+  post(`/grade-log/${encodeURIComponent(id)}/withdraw`, { hand_in: number });
 /** Fetch the whole `dbg.log` that the replay with this id was built from. */
 export const readLog = (replay: string): Promise<Blob> =>
   fetchResponse(runPath(replay, "dbg.log")).then((answer) => answer.blob());
