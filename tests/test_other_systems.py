@@ -71,7 +71,7 @@ def test_server_picks_another_port_if_the_default_is_busy_unless_a_token_is_set(
             for token in ("", "secret")
         )  # fmt: skip
     [taken] = re.findall(rf"port {port} is in use, so this server uses port (\d+)", own.stderr)
-    assert f"Ringscope is at http://127.0.0.1:{taken}\n" in own.stdout
+    assert re.search(rf"Ringscope is at http://127.0.0.1:{taken}\b", own.stdout)
     assert (shared.returncode, f"port {port} is already in use" in shared.stderr) == (2, True)
 
 

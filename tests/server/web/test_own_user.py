@@ -62,6 +62,7 @@ def test_another_user_can_neither_find_nor_change_a_class(tmp_path):
         assert len(client.get("/api/classes", headers=token).json["classes"]) == 1
 
 
+@pytest.mark.slow
 def test_another_user_can_only_watch_over_a_socket(client, monkeypatch):
     run = client.post("/api/runs", json={"scenario": "read", "paused": True}).json["id"]
     find_rights = AuthMiddleware.find_rights

@@ -6,7 +6,6 @@ This is done where data leaves, in `rest` and `socket_api`, so that no command c
 import gzip
 import re
 from collections.abc import Iterator
-from contextlib import ExitStack, closing
 from typing import Any
 
 import msgspec
@@ -60,8 +59,9 @@ def hide_in_notes(headers: Headers) -> None:
 
 def _hide_in_stream(pieces: Iterator[bytes], media_type: str) -> Iterator[bytes]:
     """Each piece must be a whole file, or whole lines of JSON."""
-    with ExitStack() as stack:
-        if hasattr(pieces, "close"):
-            stack.enter_context(closing(pieces))
+    try:
         for piece in pieces:
             yield hide_code_in_file(piece, media_type)
+    finally:
+        if close := getattr(pieces, "close", None):
+            close()
