@@ -407,13 +407,12 @@ def _merge(entries: Sequence[_Entry]) -> Enrolled:
                 f"different {difference}; delete one of these rows"
             )
     names = [student.name for student in students]
-    sections = dict.fromkeys(student.section for student in students if student.section)
     return Enrolled(
         _first_filled(name for name in names if "@" not in name) or names[0],
         _first_filled(student.id for student in students),
         list(dict.fromkeys(alias for student in students for alias in student.aliases)),
         group=_first_filled(student.group for student in students),
-        section=", ".join(sections),
+        section=_first_filled(student.section for student in students),
         modified=_first_filled(student.modified for student in students),
         grades={
             title: _first_filled(student.grades[title] for student in students)
