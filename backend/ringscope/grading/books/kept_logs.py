@@ -67,7 +67,7 @@ class KeptLogs:
         origin = finder.log_folders[0].origin if self.given else Path("upload")
         found = store.collect(roster)
         self._folders = []
-        for work in found.submissions:
+        for work in sorted(found.submissions, key=lambda work: work.name):
             folder = folders.get(id(work.home)) or _restore(work, store.get_details(work), origin)
             self._folders.append(folder._replace(path=work.name, student=work.student))
         finder.log_folders = self._folders

@@ -1,7 +1,7 @@
 """The task that builds, runs and grades uploaded programs."""
 
 import tempfile
-from collections.abc import Collection, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import closing
 from pathlib import Path
 from typing import Literal
@@ -165,17 +165,18 @@ def _graded(
     yield from archiver.results(list(_counted_runs(book, logs)), book, sheet)
 
 
-def _list_reinstated(book: GradeBook, earlier: GradeBook | None, cached: Iterable[str]) -> set[str]:
+def _list_reinstated(book: GradeBook, earlier: GradeBook | None, cached: Sequence[str]) -> set[str]:
     """Return the submissions with `cached` runs that count in `book`, but did not in `earlier`."""
     if earlier is None:
         return set()
-    had_counted = {earlier.digests.get(name) for name in _list_counted(earlier)}
-    counted = _list_counted(book).intersection(cached)
-    return {name for name in counted if book.digests[name] not in had_counted}
+    # Logs are stored for each student, so another student's equal work does not supply them.
+    had_counted = {(who, earlier.digests.get(name)) for who, name in _list_counted(earlier)}
+    counted = [(who, name) for who, name in _list_counted(book) if name in cached]
+    return {name for who, name in counted if (who, book.digests[name]) not in had_counted}
 
 
-def _list_counted(book: GradeBook) -> set[str]:
-    return {final.source[0] for row in book.rows for final in row.finals.values()}
+def _list_counted(book: GradeBook) -> list[tuple[str, str]]:
+    return [(row.label, final.source[0]) for row in book.rows for final in row.finals.values()]
 
 
 def _delete_results(folder: Path, needed: Collection[Path]) -> None:
