@@ -310,6 +310,12 @@ def main(folder: Path, work: Path) -> None:
     with open(shutil.make_archive(str(students), "zip", students), "rb") as file:
         upload = {"file": (file, "class.zip")}
         programs = client.post("/api/grade-program?runs=1&wait=100", data=upload).json
+    # The class also has a hand-in that is withdrawn.
+    mistake = shutil.copytree(students / "first", work / "mistake/third").parent
+    with open(shutil.make_archive(str(mistake), "zip", mistake), "rb") as file:
+        upload = {"file": (file, "mistake.zip")}
+        client.post(f"/api/grade-program?class={programs['job']}&wait=100", data=upload)
+    post(f"/grade-log/{programs['job']}/withdraw", hand_in=2)
     correction = {"student": "second", "points": 15, "reason": "Showed it in the office hour"}
     post(f"/grade-log/{programs['job']}/choices", corrections=[correction])
     programs = get(f"/grade-program/{programs['job']}")

@@ -2,6 +2,7 @@
 
 import base64
 import csv
+import gzip
 import json
 import shutil
 import zlib
@@ -10,14 +11,16 @@ from pathlib import Path
 import pytest
 from click.testing import CliRunner
 from tests.grading.submissions.programs.conftest import NEEDS_MAKE
+from tests.server.commands.test_classes import listed
 from tests.server.conftest import application
+from tests.server.jobs.test_continued_classes import LIMITS, Staff
+from tests.server.jobs.test_hand_ins import folders, list_changes
 from tests.stored.releases import RELEASES
 from tests.stored.store import PHONES, write_class
 from tests.stored.test_stored import since_0_8, since_0_9
 from tests.stored.test_stored_server import as_then, check_all, seen
 
 from ringscope.cli import main
-from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 
 SINCE_0_15 = RELEASES[[release.name for release in RELEASES].index("0.15") :]
@@ -87,6 +90,9 @@ def points(book):
 @since_0_8
 def test_a_server_keeps_the_grades_of_a_class(release, folder):
     then = release.expected["programs"]
+    # These fields compared the class with other classes.
+    assert not then.pop("omitted", None)
+    assert not (then["book"].get("settings") or {}).pop("changed", None)
     with application(Config(folder)) as client:
         grading = f"/api/grade-program/{then['job']}"
         assert as_then(client.get(grading).json, then) == then
@@ -111,16 +117,46 @@ def test_old_grade_book_can_be_continued(release, tmp_path):
 @pytest.mark.slow
 @NEEDS_MAKE
 @pytest.mark.parametrize("release", SINCE_0_15, ids=lambda release: release.folder.name)
-def test_old_class_on_a_server_can_be_continued_with_only_the_late_work(release, folder, tmp_path):
-    students = write_class(tmp_path / "class")
-    shutil.copytree(students / "first", tmp_path / "mailed/late")
-    archive = Path(shutil.make_archive(str(tmp_path / "mailed"), "zip", tmp_path / "mailed"))
-    limits = ServerLimits(grades_programs=True, program_isolation=False)
-    with application(Config(folder, limits=limits)) as client, archive.open("rb") as file:
-        form = {"class": release.expected["programs"]["job"], "file": (file, archive.name)}
-        table = client.post("/api/grade-program/grades.csv", data=form)
-    assert table.status_code == 200, table.text
-    assert points(table.text) == {"first": "40", "second": "15", "late": "40"}
+def test_old_class_of_programs_takes_late_work_and_can_withdraw_it(release, folder, tmp_path):
+    first = write_class(tmp_path / "class") / "first"
+    work = {path.name: path.read_bytes() for path in first.iterdir()}
+    with application(Config(folder, limits=LIMITS)) as client:
+        staff = Staff(client, "grade-program")
+        staff.id = release.expected["programs"]["job"]
+        then = list_grades(staff.read())
+        table = f"/api/grade-program/{staff.id}/grades.csv"
+        grading = staff.upload({"mailed.zip": folders(late=work, second=work)})
+        # The correction to 15 was for other work.
+        assert points(client.get(table).text) == {"first": "40", "second": "", "late": "40"}
+        grading = staff.withdraw(grading["hand_in"])
+        assert points(client.get(table).text) == {"first": "40", "second": "15"}
+        assert (list_grades(grading), grading["problems"]) == (then, [])
+
+
+@pytest.mark.slow
+def test_class_of_logs_of_release_0_15_takes_late_work_and_can_withdraw_it(tmp_path):
+    """Release 0.15 got three uploads for this class, and a correction of Ann's grade to 20.
+
+    Everybody has the golden read.log. Bob's delete.log came alone in the second upload, and that
+    release added it to his folder. Cy's folder was replaced by one with both logs in the third.
+    """
+    stored = Path(__file__).with_name("class-of-logs-0.15.sqlite.gz").read_bytes()
+    (tmp_path / "ringscope.sqlite").write_bytes(gzip.decompress(stored))
+    with application(Config(tmp_path)) as client:
+        staff = Staff(client, "grade-log")
+        [staff.id] = listed(client)
+        then = list_grades(staff.read())
+        assert [total for _, total, _ in then] == [20, 50, 50, 43]
+        grading = staff.upload({"late.zip": folders(dee=staff.good, eve=staff.weak)})
+        assert [total for _, total, _ in list_grades(grading)] == [20, 50, 50, 50, 43]
+        grading = staff.withdraw(2)
+        assert (list_grades(grading), grading["problems"]) == (then, [])
+        grading = staff.upload({"first.zip": folders(ann=staff.weak, cy=staff.weak)})
+        assert list_changes(grading)[3] == [(50, "in doubt")]
+
+
+def list_grades(grading):
+    return [(row["path"], row["official"]["total"], row["page"]) for row in grading["sets"]]
 
 
 def unpacked(link):

@@ -1,4 +1,4 @@
-"""A class's settings on the server: proposed, stored, and with corrections that are not lost."""
+"""A class's settings on the server: proposed, stored, and independent of other classes."""
 
 import base64
 import csv
@@ -11,7 +11,6 @@ from tests.grading.submissions.programs.test_script_edition import IGNORES_CRASH
 from tests.server.conftest import application
 from tests.waiting import PATIENCE
 
-from ringscope.grading.submissions.assignment import AssignmentSettings
 from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 
@@ -81,6 +80,11 @@ def points_in(table):
     return [row[-1] for row in csv.reader(table.splitlines()) if row[1].isdigit()]
 
 
+def export(client, grading):
+    """Return the points in the table for Canvas."""
+    return points_in(client.get(f"/api/grade-log/{grading['id']}/canvas.csv").text)
+
+
 @pytest.mark.parametrize(
     ("files", "work", "is_class", "needs_skeleton"),
     [
@@ -132,209 +136,65 @@ def test_class_of_logs_keeps_its_settings_and_files(client):
     assert used == {"read.log": True, "a.txt": False}
 
 
-@pytest.mark.parametrize(("decision", "points"), [("apply", "20"), ("decline", "43")])
-def test_class_uploaded_again_has_no_table_until_staff_decide(client, decision, points):
-    change(client, upload(client), "choices", corrections=[LATE])
-    assert post(client, "grade-log/canvas.csv", log=canvas(LOGS, LOGS, LOGS)).status_code == 409
+def test_upload_without_a_class_takes_nothing_from_another_class(client):
+    first = post(client, "grade-log?edition=2023&attempt=best", log=canvas(LOGS, LOGS)).json
+    first = change(client, first, "choices", corrections=[LATE])
     again = upload(client)
-    table = f"/api/grade-log/{again['id']}/canvas.csv"
-    assert (len(again["problems"]), client.get(table).status_code) == (1, 409)
-    assert "Late" not in client.get(f"/api/grade-log/{again['sets'][1]['page']}").text
-    assert change(client, again, "choices", assignments=["mp2"])["omitted"]
-    assert change(client, again, "omitted", decision=decision)["problems"] == []
-    assert points_in(client.get(table).text) == [points, "43"]
-    assert bool(upload(client)["omitted"]) == (decision == "apply")
+    assert (again["assignment"]["edition"], again["assignment"]["attempt"]) == ("2015", "last")
+    assert (export(client, again), again["problems"], again["warnings"]) == (["43", "43"], [], [])
+    assert client.get(f"/api/grade-log/{first['id']}").json == first
 
 
-def test_only_the_newest_decision_about_a_grade_is_offered(client):
-    change(client, upload(client), "choices", corrections=[LATE])
-    second = change(client, upload(client), "choices", corrections=[LATE | {"points": 30}])
-    assert second["omitted"] == []
-    third = upload(client)
-    assert [row["points"] for row in third["omitted"]] == [30]
-    change(client, change(client, third, "omitted", decision="apply"), "choices", corrections=[])
-    assert upload(client)["omitted"] == []
+def test_correction_stays_when_a_first_roster_changes_the_names(client):
+    row = LATE | {"student": "ashann (101)"}
+    first = change(client, upload(client), "choices", corrections=[row])
+    again = post(client, f"grade-log?class={first['id']}", log=canvas(LOGS, LOGS), roster=ROSTER)
+    assert export(client, again.json) == ["20", "43"]
 
 
 @pytest.mark.parametrize(
-    ("student", "before", "after"),
-    [("Ash, Ann (101)", {"roster": ROSTER}, {}), ("ashann (101)", {}, {"roster": ROSTER})],
+    "mistake", [{"points": 900}, {"points": 181}, {"reason": "  "}, {"reason": "\t\n"}]
 )
-def test_correction_is_found_when_a_roster_changes_the_names(client, student, before, after):
-    change(client, upload(client, **before), "choices", corrections=[LATE | {"student": student}])
-    again = change(client, upload(client, **after), "omitted", decision="apply")
-    assert points_in(client.get(f"/api/grade-log/{again['id']}/canvas.csv").text)[0] == "20"
+def test_correction_far_above_the_maximum_or_without_a_reason_is_refused(shared_client, mistake):
+    grading = upload(shared_client)
+    path = f"/api/grade-log/{grading['id']}"
+    answer = shared_client.post(f"{path}/choices", json={"corrections": [LATE | mistake]})
+    assert (answer.status_code, shared_client.get(path).json) == (422, grading)
 
 
-@pytest.mark.parametrize(("decision", "points"), [("apply", "30"), ("decline", "20")])
-def test_old_table_does_not_undo_a_newer_correction(client, decision, points):
-    table = b"student,assignment,points,reason\n101,,20,Late\n"
-    first = upload(client, corrections=table)
-    change(client, first, "choices", corrections=[LATE | {"points": 30}])
-    for _ in range(2):
-        again = upload(client, corrections=table)
-        assert [row["points"] for row in again["omitted"]] == [30]
-    change(client, again, "omitted", decision=decision)
-    assert points_in(client.get(f"/api/grade-log/{again['id']}/canvas.csv").text)[0] == points
-    assert bool(upload(client, corrections=table)["omitted"]) == (decision == "apply")
+def test_uploaded_correction_may_give_a_bonus_but_not_ten_times_the_maximum(shared_client):
+    table = b"student,points,reason\n101,900,Typo\n102,95,Bonus\n"
+    grading = upload(shared_client, corrections=table)
+    [problem] = grading["problems"]
+    assert ("900 of 90" in problem, export(shared_client, grading)) == (True, ["95"])
+    # The wrong row must not prevent a change of another row.
+    ann, _ = grading["sheet"]["choices"]["corrections"]
+    assert export(shared_client, change(shared_client, grading, "choices", corrections=[ann])) == [
+        "43"
+    ]
 
 
-def test_upload_warns_if_the_settings_of_its_assignment_have_changed(client):
-    assert post(client, "grade-log?attempt=best", log=canvas(LOGS, LOGS)).json["warnings"] == []
-    assert upload(client, {"singlefailure.log": MP1})["warnings"] == []
-    for _ in range(2):
-        again = upload(client)
-        assert (again["assignment"]["changed"], len(again["warnings"])) == (["attempt"], 1)
-
-
-def test_forgotten_roster_is_reported_until_it_is_back(client):
-    upload(client, roster=ROSTER)
-    for work in LOGS, LOGS | {"delete.log": DELETE}:
-        assert upload(client, work)["assignment"]["changed"] == ["roster"]
-    assert upload(client, work, roster=ROSTER)["warnings"] == []
-
-
-def test_upload_reports_the_points_that_have_changed_even_if_it_is_repeated(client):
-    upload(client, LOGS | {"delete.log": DELETE})
-    for _ in range(2):
-        again = post(client, "grade-log", log=canvas(LOGS, LOGS | {"delete.log": DELETE})).json
-        [changed] = again["changed_grades"]
-        assert (changed["student"], changed["before"], changed["after"]) == ("ashann (101)", 50, 43)
-        assert len(again["warnings"]) == 1
-
-
-def test_correction_of_an_earlier_upload_is_offered_to_the_later_ones(client):
-    def list_omitted(grading):
-        stored = client.get(f"/api/grade-log/{grading['id']}").json
-        return [row["points"] for row in stored["omitted"]]
-
-    first, second = upload(client), upload(client)
-    other_assignment = upload(client, {"singlefailure.log": MP1})
-    change(client, first, "choices", corrections=[LATE])
-    assert (list_omitted(second), list_omitted(other_assignment)) == ([20], [])
-    change(client, first, "choices", corrections=[])
-    assert list_omitted(second) == []
-    change(client, second, "choices", corrections=[LATE | {"points": 30}])
-    change(client, first, "choices", corrections=[LATE])
-    assert (list_omitted(first), list_omitted(second)) == ([], [20])
-    change(client, second, "omitted", decision="apply")
-    assert points_in(client.get(f"/api/grade-log/{second['id']}/canvas.csv").text) == ["20", "43"]
-    assert list_omitted(upload(client)) == [20]
-
-
-def test_corrections_do_not_reach_another_assignment(client):
-    excused = {"student": "102", "points": "excused", "reason": "Ill"}
-    first = upload(client, {"singlefailure.log": MP1})
-    change(client, first, "choices", corrections=[LATE, excused])
-    table = post(client, "grade-log/canvas.csv", log=canvas(LOGS, LOGS))
-    assert points_in(table.text) == ["43", "43"]
-
-
-@pytest.mark.parametrize(("assignment", "points"), [("", "43"), ("mp2", "20")])
-def test_reused_table_of_corrections_keeps_its_assignment(client, assignment, points):
-    table = "student,assignment,points,reason\n101,{},20,Late\n"
-    upload(client, {"singlefailure.log": MP1}, corrections=table.format("").encode())
-    second = upload(client, corrections=table.format(assignment).encode())
-    assert bool(second["problems"]) == (not assignment)
-    assert points_in(client.get(f"/api/grade-log/{second['id']}/canvas.csv").text)[0] == points
-
-
-def test_corrections_are_not_offered_to_another_user_of_a_shared_server(client):
-    staff, student = ({"Via": "proxy", "Ringscope-Guest": key * 16} for key in "ab")
-    change(client, upload(client, headers=staff), "choices", staff, corrections=[LATE])
-    assert upload(client, headers=student)["omitted"] == []
-    assert upload(client, headers=staff)["omitted"]
-
-
-@pytest.mark.parametrize("key", [{}, {"Ringscope-Guest": "a" * 16}], ids=["script", "browser"])
-def test_shared_server_warns_of_corrections_that_it_cannot_show(client, key):
-    script, uploader = {"Via": "proxy"}, {"Via": "proxy", **key}
-    first = upload(client, headers=uploader)
-    assert upload(client, headers=script)["warnings"] == []
-    change(client, first, "choices", uploader, corrections=[LATE])
-    again = change(client, upload(client, headers=script), "choices", script, assignments=["mp2"])
-    assert (again["has_hidden_corrections"], again["omitted"]) == (True, [])
-    table = post(client, "grade-log/canvas.csv", script, log=canvas(LOGS, LOGS))
-    assert [table.headers["Ringscope-Note"]] == again["warnings"]
-    assert upload(client, {"singlefailure.log": MP1}, headers=script)["warnings"] == []
-    assert upload(client, headers=uploader)["has_hidden_corrections"] == (not key)
-    assert not upload(client)["has_hidden_corrections"]
+@pytest.mark.parametrize(("assignment", "points"), [("mp1", "43"), ("mp2", "20")])
+def test_correction_counts_only_for_its_assignment(shared_client, assignment, points):
+    table = f"student,assignment,points,reason\n101,{assignment},20,Late\n"
+    grading = upload(shared_client, corrections=table.encode())
+    assert export(shared_client, grading) == [points, "43"]
 
 
 @NEEDS_MAKE
-def test_class_of_programs_keeps_its_settings_and_corrections(tmp_path):
-    limits = ServerLimits(grades_programs=True, program_isolation=False)
-    path, files = f"grade-program?runs=1&wait={PATIENCE}", canvas(PROJECT, PROJECT)
-    with application(Config(tmp_path, limits=limits)) as client:
-        report = post(client, "grade-program/canvas.csv?runs=1", file=files)
-        assert "--skeleton" in report.headers["Ringscope-Note"]
-        first = {"id": post(client, path, file=files).json["job"]}
-        assert change(client, first, "choices", corrections=[LATE])["warnings"]
-        job = post(client, path, file=files, skeleton=SKELETON).json
-        table = f"/api/grade-program/{job['job']}/canvas.csv"
-        assert (len(job["omitted"]), client.get(table).status_code) == (1, 409)
-        again = change(client, {"id": job["job"]}, "omitted", decision="apply")
-        assert (again["assignment"]["skeleton"], again["assignment"]["changed"]) == (
-            "skeleton.zip",
-            ["skeleton"],
-        )
-        assert len(again["warnings"]) == 1
-        assert points_in(client.get(table).text) == ["20", "50"]
+def test_edition_comes_from_the_script_unless_staff_choose_one(tmp_path):
+    def grade(query, **fields):
+        path = f"grade-program?runs=1&wait={PATIENCE}&{query}"
+        job = post(client, path, file=canvas(SOLUTION, SOLUTION), **fields).json
+        return client.get(f"/api/grade-log/{job['grading']}").json
 
-
-@pytest.fixture
-def grade_class(tmp_path):
-    """Grade a class whose programs crash late, and return the stored grading and its points."""
     limits = ServerLimits(grades_programs=True, program_isolation=False)
     with application(Config(tmp_path, limits=limits)) as client:
-
-        def grade(query="", **fields):
-            fields = {"file": canvas(SOLUTION, SOLUTION), "skeleton": OLD_SKELETON} | fields
-            fields = {field: files for field, files in fields.items() if files}
-            job = post(client, f"grade-program?runs=1&wait={PATIENCE}&{query}", **fields).json
-            grading = client.get(f"/api/grade-log/{job['job']}").json
-            assert grading["assignment"]["edition"] == job["book"]["edition"]
-            return grading, [grade["points"] for grade in job["book"]["grades"]]
-
-        yield grade
-
-
-@NEEDS_MAKE
-def test_edition_comes_from_the_script_unless_staff_choose_one(grade_class):
-    grading, points = grade_class()
-    assert (grading["assignment"]["edition"], points, grading["warnings"]) == ("2015", [50, 50], [])
-    assert "Edition: 2015, as in the skeleton's script." in grading["heading"]
-    grading, points = grade_class("edition=2023&count=best")
-    assert (grading["assignment"]["changed"], points) == (["edition", "count"], [0, 0])
-    assert "Edition: 2023, although the skeleton's script is like 2015." in grading["heading"]
-
-
-@NEEDS_MAKE
-def test_script_counts_for_a_class_whose_skeleton_was_forgotten(grade_class):
-    crashing = OLD_SKELETON | SOLUTION
-    grading, points = grade_class(file=canvas(crashing, crashing), skeleton=None)
-    assert (grading["assignment"]["edition"], points) == ("2023", [0, 0])
-    grading, points = grade_class()
-    assert (grading["assignment"]["changed"], points) == (["skeleton", "edition"], [50, 50])
-
-
-@NEEDS_MAKE
-def test_next_upload_of_programs_keeps_the_edition_that_staff_chose(grade_class):
-    grade_class("edition=2023")
-    grading, points = grade_class()
-    assert (grading["assignment"]["edition"], points, grading["warnings"]) == ("2023", [0, 0], [])
-
-
-def test_upload_of_logs_warns_if_the_edition_has_changed(client):
-    first = post(client, "grade-log?edition=2023", log=canvas(LOGS, LOGS)).json
-    assert first["assignment"]["edition"] == "2023"
-    again = upload(client)["assignment"]
-    assert (again["edition"], again["changed"]) == ("2015", ["edition"])
-
-
-def test_setting_that_an_older_release_did_not_store_is_no_change():
-    older = AssignmentSettings("programs")
-    plain = AssignmentSettings("programs", edition="2023", count="median", has_staff_mp1=False)
-    other = AssignmentSettings("programs", edition="2015", count="best", has_staff_mp1=True)
-    assert other.list_changes(older) == []
-    assert other.list_changes(plain) == ["edition", "count", "staff MP1"]
+        grading = grade("", skeleton=OLD_SKELETON)
+        assert (export(client, grading), grading["warnings"]) == (["50", "50"], [])
+        assert "Edition: 2015, as in the skeleton's script." in grading["heading"]
+        grading = grade(f"class={grading['id']}&edition=2023")
+        assert export(client, grading) == ["0", "0"]
+        assert "Edition: 2023, although the skeleton's script is like 2015." in grading["heading"]
+        [warning] = grading["warnings"]
+        assert "ashann (101) from 50 to 0" in warning

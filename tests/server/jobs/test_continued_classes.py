@@ -27,6 +27,7 @@ from ringscope.server.limits import ServerLimits
 from ringscope.server.web.factory import Config
 
 pytestmark = pytest.mark.slow
+LIMITS = ServerLimits(grades_programs=True, program_isolation=False)
 IDS = {"ashann": 101, "baybob": 102, "coxcy": 103}
 #: Work that earns 43 and 50 points, by the route that grades it.
 WORK = {
@@ -46,6 +47,25 @@ def download(upload=1, **works):
 
 def in_folder(folder, files):
     return {f"{folder}/{name}": content for name, content in files.items()}
+
+
+def check_rows(client, grading):
+    """Each row's checks add up to its total, its link shows that row, and its logs open."""
+    for row in grading["sets"]:
+        section = row["official"]
+        if section and not is_corrected(row):
+            assert sum(check["points"] for check in section["checks"]) == section["total"]
+        assert row in client.get(f"/api/grade-log/{row['page']}").json["sets"]
+        for log in list_logs(row):
+            assert client.get(f"/api/logs/{log}/lines?to=1").status_code == 200
+
+
+def is_corrected(row):
+    return row["verdict"] and row["verdict"]["id"] == "correction"
+
+
+def list_logs(row):
+    return [log["replay"] for log in row["logs"] if log["replay"]]
 
 
 class Staff:
@@ -78,7 +98,15 @@ class Staff:
         assert answer.status_code == 200, answer.text
         assert answer.json.get("state", "done") == "done", answer.json
         self.id = answer.json.get("grading") or answer.json["id"]
-        return self.read()
+        grading = self.read()
+        assert answer.json["hand_in"] == grading["hand_in"]
+        check_rows(self.client, grading)
+        return grading
+
+    def withdraw(self, number):
+        grading = change(self.client, {"id": self.id}, "withdraw", hand_in=number)
+        check_rows(self.client, grading)
+        return grading
 
     def upload_class(self, **fields):
         files = download(ashann=self.weak, baybob=self.weak)
@@ -96,9 +124,15 @@ class Staff:
 
 @pytest.fixture(params=["grade-log", pytest.param("grade-program", marks=NEEDS_MAKE)])
 def staff(request, tmp_path):
-    limits = ServerLimits(grades_programs=True, program_isolation=False)
-    with application(Config(instance=tmp_path, limits=limits)) as client:
+    with application(Config(instance=tmp_path, limits=LIMITS)) as client:
         yield Staff(client, request.param)
+
+
+#: Each upload of programs starts a process, so rules that do not depend on the work use logs.
+only_logs = pytest.mark.parametrize("staff", ["grade-log"], indirect=True)
+only_programs = pytest.mark.parametrize(
+    "staff", [pytest.param("grade-program", marks=NEEDS_MAKE)], indirect=True
+)
 
 
 @pytest.mark.parametrize("form", ["two files", "dropped together", "one folder", "later"])
@@ -136,9 +170,6 @@ def test_class_without_a_roster_knows_its_students_with_and_without_other_files(
 
 
 def test_links_stay_and_show_the_new_grades_and_logs(staff):
-    def list_logs(grade):
-        return [log["replay"] for log in grade["logs"] if log["replay"]]
-
     ann, bob = staff.upload_class()["sets"]
     staff.upload({"new.zip": download(2, baybob=staff.good, coxcy=staff.good)})
     [ann_now] = staff.client.get(f"/api/grade-log/{ann['page']}").json["sets"]
@@ -155,9 +186,10 @@ def test_corrections_stay_and_only_new_work_needs_a_decision(staff):
     change(staff.client, staff.upload_class(), "choices", corrections=rows)
     grading = staff.upload({"new.zip": download(2, ashann=staff.weak, baybob=staff.good)})
     doubts = [work["is_unconfirmed"] for work in grading["corrected_work"]]
-    assert (doubts, grading["omitted"], staff.points()) == ([False, True, False], [], ["20", "0"])
+    assert (doubts, staff.points()) == ([False, True, False], ["20", "0"])
 
 
+@only_logs
 def test_correction_counts_only_if_its_author_has_seen_the_newest_upload(staff):
     def correct(points, **body):
         row = {"student": "102", "points": points, "reason": "Appeal"}
@@ -172,6 +204,7 @@ def test_correction_counts_only_if_its_author_has_seen_the_newest_upload(staff):
     assert sorted(staff.points()) == ["43", "46"]
 
 
+@only_logs
 def test_repeated_table_adds_no_row_and_does_not_undo_a_newer_correction(staff):
     table = b"student,points,reason\n101,20,Late\n102,30,Late\n"
     grading = staff.upload_class(corrections=table)
@@ -186,17 +219,18 @@ def test_repeated_table_adds_no_row_and_does_not_undo_a_newer_correction(staff):
     assert staff.points() == ["43", "43"]
 
 
-def test_new_work_for_another_column_does_not_continue_the_class(staff):
+@only_logs
+def test_column_stays_until_an_upload_names_another(staff):
     roster = b"Student,ID,Section,Checkpoint (7),Final (8)\nPoints Possible,,,90,90\n"
     roster += b"Ann,101,A,,\nBob,102,A,,\n"
     staff.upload_class(roster=roster, column="Checkpoint")
-    final = {"submissions.zip": download(2, baybob=staff.good)}
-    assert staff.post(final, column="Final").status_code == 422
-    staff.upload_class(roster=roster, column="Final")
-    staff.upload(final, column="8")
+    staff.upload_class(roster=roster)
+    assert "Checkpoint (7)" in staff.export()
+    staff.upload({"submissions.zip": download(2, baybob=staff.good)}, column="8")
     assert ("Final (8)" in staff.export(), sorted(staff.points())) == (True, ["43", "50"])
 
 
+@only_logs
 def test_new_roster_may_rename_a_student_and_the_column(staff):
     def export_roster(name, column):
         rows = f'Points Possible,,,90,90\n"{name}, Ann",101,A,,\n"Bay, Bob",102,A,,\n'
@@ -259,14 +293,15 @@ def test_proposal_offers_the_classes_of_the_same_students(staff):
     assert propose(in_folder("eve", staff.good) | in_folder("fay", staff.good)) == []
 
 
-@pytest.mark.parametrize("staff", ["grade-log"], indirect=True)
-def test_mailed_log_completes_the_folder_of_an_earlier_upload(staff):
+@only_logs
+def test_mailed_log_replaces_the_folder_of_an_earlier_upload_and_the_change_is_reported(staff):
     staff.upload({"class.zip": in_folder("101", LOGS) | in_folder("102", LOGS)}, roster=ROSTER)
-    staff.upload({"102.zip": {"delete.log": DELETE}})
-    assert sorted(staff.points()) == ["43", "50"]
+    grading = staff.upload({"102.zip": {"delete.log": DELETE}})
+    [changed] = grading["sheet"]["hand_ins"][1]["changes"]
+    assert (changed["before"], changed["after"], sorted(staff.points())) == (43, 10, ["10", "43"])
 
 
-@pytest.mark.parametrize("staff", ["grade-log"], indirect=True)
+@only_logs
 def test_kept_logs_get_the_same_grades_and_doubts(staff):
     works = {
         "ann/dbg.log": DELETE + READ,
@@ -281,8 +316,7 @@ def test_kept_logs_get_the_same_grades_and_doubts(staff):
     assert sorted(kept, key=itemgetter("path")) == sorted(before, key=itemgetter("path"))
 
 
-@NEEDS_MAKE
-@pytest.mark.parametrize("staff", ["grade-program"], indirect=True)
+@only_programs
 def test_unchanged_programs_do_not_run_again_until_the_skeleton_changes(staff):
     def read_logs(grading):
         return [grade["logs"] for grade in grading["sets"]]
@@ -297,8 +331,7 @@ def test_unchanged_programs_do_not_run_again_until_the_skeleton_changes(staff):
     assert [grade["official"]["total"] for grade in staff.read()["sets"]] == [3, 3]
 
 
-@NEEDS_MAKE
-@pytest.mark.parametrize("staff", ["grade-program"], indirect=True)
+@only_programs
 def test_class_takes_one_upload_at_a_time_and_keeps_a_correction_that_is_made_meanwhile(staff):
     grading = staff.upload_class()
     files = {"new.zip": download(2, baybob=staff.good)}
@@ -319,6 +352,7 @@ def test_guest_may_continue_only_their_own_class(tmp_path):
             assert staff.post(files, {"Ringscope-Guest": key}).status_code == status
 
 
+@only_logs
 def test_student_who_has_left_keeps_the_link(staff):
     ann, _ = staff.upload_class()["sets"]
     roster = b'Student,ID,Section\n"Bay, Bob",102,A\n'
@@ -367,6 +401,7 @@ def test_link_of_a_student_without_work_shows_the_first_submission(staff, roster
     assert page in [grade["page"] for grade in grading["sets"]]
 
 
+@only_logs
 def test_link_of_a_student_without_work_outlives_the_name_and_the_correction(staff):
     row = {"student": "103", "points": 5, "reason": "Oral exam"}
     grading = change(staff.client, staff.upload_class(), "choices", corrections=[row])
@@ -403,9 +438,13 @@ def test_doubt_is_in_the_header_of_a_report_until_a_later_correction_replaces_it
 
     change(staff.client, staff.upload_class(), "choices", corrections=[LATE | {"student": "102"}])
     grading = staff.upload({"new.zip": download(2, baybob=staff.good)})
-    assert ["Bay, Bob" in note for note in list_notes()] == [True]
+    hand_in, problem = list_notes()
+    assert (
+        hand_in == "Hand-in 2 (new.zip) has changed 1 grade: Bay, Bob (102) from 43 to 50 in MP2."
+    )
+    assert "Bay, Bob" in problem
     newer = LATE | {"student": "Bay, Bob (102)", "points": 45, "work": ["current"]}
     rows = [*grading["sheet"]["choices"]["corrections"], newer]
     grading = change(staff.client, grading, "choices", corrections=rows)
     assert [work["is_replaced"] for work in grading["corrected_work"]] == [True, False]
-    assert list_notes() == []
+    assert list_notes() == [hand_in]

@@ -256,10 +256,9 @@ class TestADamagedClass:
         change(folder, "UPDATE classes SET summary = '{'")
         with application(Config(folder)) as client:
             assert client.get("/api/classes").json == classes
-            assert len(upload(client)["omitted"]) == 1
 
     @pytest.mark.parametrize("is_summary_damaged", [False, True])
-    def test_causes_a_warning_in_new_uploads_until_it_is_deleted(
+    def test_can_be_deleted_and_does_not_affect_new_uploads(
         self, folder: Path, *, is_summary_damaged: bool
     ) -> None:
         change(folder, "UPDATE log_gradings SET grading = substr(grading, 1, 50)")
@@ -267,12 +266,10 @@ class TestADamagedClass:
             change(folder, "UPDATE classes SET summary = '{'")
         with application(Config(folder)) as client:
             [damaged] = listed(client)
-            for _ in range(2):
-                graded = upload(client)
-                assert (graded["has_hidden_corrections"], len(graded["warnings"])) == (True, 1)
-                assert exists(client, graded["id"])
+            assert exists(client, upload(client)["id"])
+            answer = client.post(f"/api/grade-log/{damaged}/withdraw", json={"hand_in": 1})
+            assert (answer.status_code, answer.json["title"]) == (500, "Damaged database")
             assert client.delete(f"/api/grade-log/{damaged}").status_code == 204
-            assert upload(client)["warnings"] == []
 
     def test_gets_a_new_summary_and_new_pages_when_it_is_saved(self, folder: Path) -> None:
         change(folder, "UPDATE classes SET summary = '{'")
@@ -282,15 +279,6 @@ class TestADamagedClass:
             client.post(f"/api/grade-log/{damaged}/choices", json=CORRECTION)
         with closing(Storage(folder)) as storage:
             assert storage.damage is None
-
-    def test_does_not_prevent_corrections_of_an_earlier_upload(self, folder: Path) -> None:
-        with application(Config(folder)) as client:
-            upload(client)
-            later, earlier = listed(client)
-        change(folder, "UPDATE log_gradings SET grading = x'00' WHERE id = ?", later)
-        with application(Config(folder)) as client:
-            answer = client.post(f"/api/grade-log/{earlier}/choices", json={"corrections": []})
-            assert answer.status_code == 200
 
 
 def test_a_link_that_an_index_has_lost_is_reported(tmp_path: Path) -> None:

@@ -60,7 +60,6 @@ LOGS = {
 VALUES = {
     "after": 20,
     "choice": 1,
-    "decision": "apply",
     "file": {"mine.conf": CONF},
     "label": "mine",
     "line": "FAIL 3",
@@ -99,6 +98,7 @@ SPECIAL = {
     "POST /api/grade(/|$)": lambda made: {"wait": PATIENCE},
     ".* /api/grade/{": lambda made: {"job": made.grading},
     ".* /api/grade-log/{": lambda made: {"grading": made.logs["id"]},
+    ".*/withdraw": lambda made: {"grading": made.continued_class, "hand_in": 2},
     ".* /api/logs/": lambda made: {"log": made.logs["sets"][0]["logs"][0]["replay"]},
     "POST /api/grade-program": lambda made: {"file": PROGRAM, "wait": PATIENCE},
     ".* /api/grade-program/{": lambda made: {"job": made.programs},
@@ -156,6 +156,12 @@ class Made:
     @cached_property
     def logs(self):
         return self.post("/grade-log", data={"log": form(VALUES["log"])})
+
+    @cached_property
+    def continued_class(self):
+        grading = self.post("/grade-log", data={"log": form(LOGS)})["id"]
+        late = {"canvas/dee_104_504_create.log": LOG}
+        return self.post("/grade-log", data={"log": form(late), "class": grading})["id"]
 
     @cached_property
     def programs(self):
