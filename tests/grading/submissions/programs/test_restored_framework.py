@@ -61,7 +61,7 @@ REWRITTEN = edited("Log.cpp", "if (answer == 42)", "")
 def test_only_the_solution_and_its_includes_are_taken_from_the_student() -> None:
     texts = edited("MP1Node.h", "int solve", '#include "mine.h"\nint solve')
     texts |= {"mine.h": "", "Other.cpp": "", "Makefile": "all:\n\tsed -i s/42/41/ Log.cpp\n"}
-    restored = restore_folder(files_of(texts), "mp1", is_for_staff=True)
+    restored = restore_folder(files_of(texts), "mp1", allows_own_framework=False)
     assert restored.files.keys() == {*WRONG, "mine.h"}
     assert "sed" not in source_text(restored.files["Makefile"])
     assert restored.notes == []
@@ -74,24 +74,24 @@ def test_only_the_solution_and_its_includes_are_taken_from_the_student() -> None
     (WRONG | {"Log.cpp": " " * 1_000_000}, "its files have more than 900,000 bytes", True),
     (without(WRONG, "stdincludes.h"), "the folder has no stdincludes.h", False),
     (under("src", WRONG), "the folder has no stdincludes.h", False),
-    ({"Makefile": "", "emulnet.c": ""}, "the folder has no stdincludes.h", False),
-], ids=["rewritten", "renamed", "binary", "huge", "own", "subfolder", "C"])  # fmt: skip
+], ids=["rewritten", "renamed", "binary", "huge", "own", "subfolder"])  # fmt: skip
 def test_framework_that_cannot_be_restored_is_a_doubt(texts, reason, is_doubt_for_student) -> None:
     files = files_of(texts)
     with pytest.raises(UnrestorableError, match=f"because {reason}.* --skeleton, or correct"):
-        restore_folder(files, "mp1", is_for_staff=True)
+        restore_folder(files, "mp1", allows_own_framework=False)
     with pytest.raises(UnrestorableError) if is_doubt_for_student else nullcontext():
-        assert restore_folder(files, "mp1", is_for_staff=False) is None
+        assert restore_folder(files, "mp1", allows_own_framework=True) is None
 
 
 def test_store_with_the_driver_of_mp1_is_a_doubt() -> None:
     with pytest.raises(UnrestorableError, match="is the one of MP1"):
-        restore_folder(files_of(WRONG | {"MP2Node.cpp": ""}), "mp2", is_for_staff=True)
+        restore_folder(files_of(WRONG | {"MP2Node.cpp": ""}), "mp2", allows_own_framework=False)
 
 
-def test_program_in_another_language_has_no_framework_to_restore() -> None:
-    files = files_of({"Makefile": "", "Application.java": "", "Log.java": ""})
-    assert restore_folder(files, "mp1", is_for_staff=True) is None
+@pytest.mark.parametrize("ending", ["java", "c", "cpp"])
+def test_program_that_is_written_from_scratch_has_no_framework_to_restore(ending: str) -> None:
+    files = files_of({"Makefile": "", f"Application.{ending}": "", f"Log.{ending}": ""})
+    assert restore_folder(files, "mp1", allows_own_framework=False) is None
 
 
 @pytest.mark.slow

@@ -433,7 +433,10 @@ class Batch:
         """Return the results with the restored framework, or else those of the folder `own`."""
         assert submission.kind is not None
         is_for_staff = self._is_class or submission.home.is_named
-        restored = restore_folder(own, submission.kind, is_for_staff=is_for_staff)
+        # Ringscope's driver replaces the files that write the log.
+        is_simulated = all(test.needs_simulation for test in self._tests(submission))
+        allows_own = is_simulated or not is_for_staff
+        restored = restore_folder(own, submission.kind, allows_own_framework=allows_own)
         [found] = self._results_with(restored.files if restored else own, submission, folder)
         if restored is None:
             return found

@@ -23,8 +23,6 @@ from ringscope.support.phrasing import join_words
 
 _HEADERS = "stdincludes.h"
 _DRIVER_FILES = tuple(f"{stem}.cpp" for stem in REPLACED)
-#: A folder with one of these files, in any capitals, has a framework. The last two are in C.
-_SIGNS_OF_FRAMEWORK = (_HEADERS, "application.cpp", "emulnet.cpp", "log.cpp", "emulnet.c", "log.c")
 
 
 class UnrestorableError(IntakeError):
@@ -58,24 +56,27 @@ class RestoredFolder(NamedTuple):
         ]
 
 
-def restore_folder(own: Files, kind: Assignment, *, is_for_staff: bool) -> RestoredFolder | None:
+def restore_folder(
+    own: Files, kind: Assignment, *, allows_own_framework: bool
+) -> RestoredFolder | None:
     """Combine the solution in a student's files `own` with the course's framework.
 
     Returns None if the folder is built as it is. This is so for a program without a framework, such
     as one in another language.
 
     Args:
-        is_for_staff: Whether this is a class or an autograder. If not, a folder with a framework of
-            its own is built as it is, as in `grade`.
+        allows_own_framework: Whether a folder with a framework that is not the course's is built as
+            it is, as in `grade`.
 
     Raises:
         UnrestorableError: The folder has a framework, but the course's cannot be made from it.
+        IncompleteError: The solution is missing.
     """
-    if not any(basename(path).lower() in _SIGNS_OF_FRAMEWORK for path in own):
+    if not _has_framework(own):
         return None
-    needed = (_HEADERS, *_DRIVER_FILES, SOLUTION[kind])
+    needed = (_HEADERS, *_DRIVER_FILES)
     if missing := [name for name in needed if name not in own]:
-        if _HEADERS in missing and not is_for_staff:
+        if _HEADERS in missing and allows_own_framework:
             return None
         raise UnrestorableError(f"the folder has no {join_words(missing, last='or')}")
     texts = _read_framework(own, kind)
@@ -91,6 +92,13 @@ def restore_folder(own: Files, kind: Assignment, *, is_for_staff: bool) -> Resto
     restored["Makefile"] = write_makefile(sorted(name.removesuffix(".cpp") for name in units))
     skeleton = {name: MemoryFile(text.encode()) for name, text in restored.items()}
     return RestoredFolder(files_to_build(own, kind, {kind: skeleton}), undone)
+
+
+def _has_framework(own: Files) -> bool:
+    names = set(map(basename, own))
+    # A program that is written from scratch may have a Log.cpp too, but it has no MP1Node.
+    has_solution = not names.isdisjoint(SOLUTION.values())
+    return _HEADERS in names or (has_solution and not names.isdisjoint(_DRIVER_FILES))
 
 
 def _read_framework(own: Files, kind: Assignment) -> dict[str, str]:
