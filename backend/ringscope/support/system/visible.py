@@ -92,14 +92,6 @@ def _installed_in_opt(tools: Iterable[Path]) -> Iterator[Path]:
     return iter(sorted({path for path in found if Path("/opt") in path.parents}))
 
 
-def is_readable_by_programs(path: Path) -> bool:
-    """Return whether a student's program could read `path` when it runs without bubblewrap."""
-    path = path.resolve()
-    if not _is_reachable(path):
-        return False
-    return os.geteuid() != 0 or bool(path.stat().st_mode & (stat.S_IROTH | stat.S_IXOTH))
-
-
 def _is_reachable(path: Path) -> bool:
     """Return whether `path` exists and can be reached by the user who runs the programs.
 
