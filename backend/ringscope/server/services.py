@@ -21,6 +21,7 @@ from ringscope.server.runs.broadcast import Broadcaster, ClientSender
 from ringscope.server.runs.comparer import Comparer
 from ringscope.server.runs.manager import RunManager
 from ringscope.server.runtime import Runtime
+from ringscope.server.storage.backups import Backups
 from ringscope.server.storage.library import ScenarioLibrary
 from ringscope.server.storage.served_files import FileOffer, ServedFiles
 from ringscope.server.storage.storage import Storage
@@ -80,13 +81,18 @@ class Services:
         self._repeat(_MAINTENANCE_SECONDS, *writes, *cleanups, *more)
 
     def check_storage(self) -> None:
-        """Look for damage in the part of the database that was not checked at the start."""
+        """Look for damage in the part of the database that was not checked at the start.
+
+        Then start the regular backups, which must not copy a damaged database.
+        """
         try:
             while self.storage.continue_check(_CHECK_STEP_BYTES):
                 self.runtime.sleep(_CHECK_PAUSE_SECONDS)
         except Exception:
             if not self.storage.closed:
                 raise
+        backups = Backups(self.storage, self.runtime)
+        self.runtime.spawn(lambda: self._repeat(_MAINTENANCE_SECONDS, backups.write_if_due))
 
     def watch_files(self) -> None:
         """Reload the served files whenever they are saved, until the server stops."""

@@ -291,6 +291,15 @@ def test_a_link_that_an_index_has_lost_is_reported(tmp_path: Path) -> None:
         assert storage.damage
 
 
+def test_rows_that_refer_to_a_lost_row_are_reported(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    change(copy_release("0.15", tmp_path), "DELETE FROM log_gradings")
+    with closing(Storage(tmp_path)) as storage:
+        assert "lost rows" in storage.damage
+    assert "the table log_gradings lacks" in caplog.text
+
+
 def test_a_table_that_the_operator_has_added_is_not_damage(tmp_path: Path) -> None:
     change(copy_release("0.13", tmp_path), "CREATE TABLE notes (id PRIMARY KEY) WITHOUT ROWID")
     with closing(Storage(tmp_path)) as storage:
@@ -402,7 +411,22 @@ class TestTheManual:
         with application(Config(tmp_path / "repaired")) as client:
             assert {path: client.get(path).json for path in pages} == pages
             [row] = client.get("/api/classes").json["classes"]
-            assert (row["corrections"], health(client)) == (1, "ok")
+            assert row["corrections"] == 1
+            assert (health(client) == "ok") == (part not in ("runs", "classes"))
+
+    @pytest.mark.parametrize("table", ["log_gradings", "runs", "actions", "scenarios", "lessons"])
+    def test_has_a_loss_reported_until_it_is_accepted(
+        self, tmp_path: Path, caplog: pytest.LogCaptureFixture, table: str
+    ) -> None:
+        zero_root_page(copy_release("0.15", tmp_path / "data"), table)
+        run_manual(tmp_path, "file=")
+        for _ in range(2):
+            with closing(Storage(tmp_path / "repaired")) as storage:
+                assert "lost rows" in storage.damage
+        assert "has lost rows" in caplog.text
+        run_manual(tmp_path, "echo 'PRAGMA")
+        with closing(Storage(tmp_path / "repaired")) as storage:
+            assert storage.damage is None
 
     def test_keeps_the_changes_of_a_killed_server(self, tmp_path: Path, killed: Path) -> None:
         overwrite(killed / FILE, 3 * PAGE_BYTES)

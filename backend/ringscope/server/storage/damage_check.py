@@ -8,6 +8,7 @@ a time, and decodes its values.
 import gzip
 import sqlite3
 import zlib
+from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
 from typing import Any
@@ -15,6 +16,7 @@ from typing import Any
 import msgspec
 
 from ringscope.server.storage.database import DamagedDataError, Database
+from ringscope.support.phrasing import pluralize
 
 #: Reading a row takes about as long as decoding this many bytes.
 _ROW_COST_BYTES = 500
@@ -22,6 +24,9 @@ _MIN_ROWID = -(2**63)
 _FOUND_BY_ID = "class_books", "classes", "log_gradings", "logs", "runs", "student_pages"
 #: These tables hold most of the bytes, but no grades, so they are checked last.
 _LARGE_TABLES = "class_books", "logs", "log_pieces"
+#: The manual's repair adds this empty table if it could not copy everything. Without it, a loss
+#: would only show in the rows that refer to a lost row.
+_LOSS_MARK = "incomplete_repair"
 
 
 def _check_json(content: bytes) -> None:
@@ -62,18 +67,23 @@ _CHECKS: dict[str, dict[str, Callable[[Any], object]]] = {
 }
 
 
-def check_database(database: Database) -> Iterator[int]:
+def check_database(database: Database, on_loss: Callable[[str], None]) -> Iterator[int]:
     """Read every row and index. `database.on_damage` is called for those that cannot be read.
+
+    `on_loss` is called with each piece of evidence that rows are missing, as after a repair.
 
     After each step, this yields the step's cost in bytes, so that the caller can pause. The
     database may change during a pause.
     """
+    if database.value("SELECT 1 FROM sqlite_master WHERE name = ?", _LOSS_MARK):
+        on_loss("a repair could not copy all of its data")
     query = "SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name IN (?, ?, ?)"
     for (table,) in database.rows(query, *_LARGE_TABLES):
         # Damage has been reported already. Our queries may not fit a table of another program.
         with suppress(DamagedDataError, sqlite3.OperationalError):
             yield from _check_rows(database, table)
             yield from _check_indexes(database, table)
+            _check_references(database, table, on_loss)
 
 
 def _check_rows(database: Database, table: str) -> Iterator[int]:
@@ -109,3 +119,10 @@ def _check_indexes(database: Database, table: str) -> Iterator[int]:
         count = f'SELECT count(rowid) FROM "{table}" INDEXED BY "{index}"'
         database.rows(count, subject=f"an index of the table {table}")
         yield _ROW_COST_BYTES
+
+
+def _check_references(database: Database, table: str, on_loss: Callable[[str], None]) -> None:
+    query = "SELECT parent FROM pragma_foreign_key_check(?)"
+    orphans = database.rows(query, table, subject=f"the references of the table {table}")
+    for (parent,), count in Counter(orphans).items():
+        on_loss(f"the table {parent} lacks the data for {pluralize(count, 'row')} of {table}")

@@ -73,8 +73,9 @@ class Storage:
         self.lessons = SharedLessons(self.database)
         self.lectures = LectureStorage(self.database)
         self.closed = False
-        self._folder = folder
+        self.folder = folder
         self._damaged_parts: set[str] = set()
+        self._has_lost_rows = False
         self.database.on_damage = self._report_damage
         self._set_aside = list_set_aside(folder)
         for file in self._set_aside:
@@ -84,13 +85,18 @@ class Storage:
                 file,
                 REPAIR_ADVICE,
             )
-        self._check = check_database(self.database)
+        self._check = check_database(self.database, self._report_loss)
         self.continue_check(_CHECKED_AT_START_BYTES)
 
     @property
     def write_error(self) -> str | None:
         """Why the last write failed, such as a full disk, or None if it succeeded."""
         return self.database.write_error
+
+    @property
+    def is_damaged(self) -> bool:
+        """Whether unreadable data or lost rows have been found in the database."""
+        return bool(self._damaged_parts) or self._has_lost_rows
 
     @property
     def damage(self) -> str | None:
@@ -100,6 +106,8 @@ class Storage:
         """
         if self._damaged_parts:
             return "the database is damaged; see the server's log"
+        if self._has_lost_rows:
+            return "the database has lost rows; see the server's log"
         if any(file.exists() for file in self._set_aside):
             return "a damaged database was set aside; see the server's log"
         return None
@@ -118,10 +126,14 @@ class Storage:
         self._damaged_parts.add(subject)
         _log.error(
             "the database in %s is damaged: %s cannot be read. The rest is served; %s",
-            self._folder,
+            self.folder,
             subject,
             REPAIR_ADVICE,
         )
+
+    def _report_loss(self, evidence: str) -> None:
+        self._has_lost_rows = True
+        _log.error("the database in %s has lost rows: %s; %s", self.folder, evidence, REPAIR_ADVICE)
 
     def retry_writes(self) -> None:
         """After a failed write, test the disk again and store the runs' unsaved progress."""
