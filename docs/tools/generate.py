@@ -214,13 +214,16 @@ These limits apply both on a server and on the command line.
 | runs in progress | {running} | Runs that nobody is watching are paused. |
 | large runs in memory: C++, programs, or over {local} peers | {large} | \
 Runs that nobody is watching are unloaded. |
-| stored runs | {stored_runs:,} | \
-The client with the most runs loses its oldest unwatched run. |
-| the scenarios and actions of guests' runs | \
+| *plain* runs, which have no label, no added action and no branch, and are no branch | \
+{stored_runs:,}, and as many for guests | \
+The client with the most plain runs loses its oldest unwatched one. |
+| all runs, except those of guests | {run_bytes:,} bytes | \
+Old plain runs are deleted. Without any, a new run is refused (409) until you delete a run. |
+| guests' runs | \
 {guest_run_bytes:,} bytes for each guest, and {all_guest_run_bytes:,} in total | \
-The guest with the most bytes loses its oldest unwatched run. Without one, the status is 429. |
+The same, also for a new action. With the token, `GET /api/runs?guests=true` lists them. |
 | stored scenarios | {stored_scenarios} | The server refuses to store more. |
-| stored lectures | {lectures:,} | The oldest are deleted. |
+| stored lectures | {lectures:,} | Older lectures are deleted, unless they have votes. |
 | lessons with a short address | {lessons:,} | The server refuses to store more. |
 | the staff's classes | {class_capacity:,} bytes in total | \
 A new class is refused (409) until you delete one. |

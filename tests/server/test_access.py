@@ -77,6 +77,14 @@ def test_branch_belongs_to_its_creator_and_others_see_it_only_by_its_link(
 
 
 @pytest.mark.slow
+def test_only_the_token_holder_can_list_the_runs_of_all_guests(client: FlaskClient) -> None:
+    start(client, STAFF)
+    of_guests = {start(client, who)["id"] for who in (GUEST, OTHER)}
+    assert ids(client, STAFF, "/api/runs?guests=true") == of_guests
+    assert client.get("/api/runs?guests=true", headers=GUEST).status_code == 401
+
+
+@pytest.mark.slow
 def test_a_busy_guest_displaces_only_their_own_runs(client: FlaskClient) -> None:
     kept = {start(client, who)["id"] for who in (STAFF, STAFF, STAFF, OTHER)}
     many = [start(client, GUEST)["id"] for _ in range(5)]

@@ -94,7 +94,6 @@ class ServerLimits:
     idle: float = 60.0  # time until idle worker processes are ended and idle large runs unloaded
     transcripts: int = 2  # concurrent exports of logs or events of large runs
     inquiries: int = 2  # concurrent queries about messages and causes in large runs
-    stored_runs: int = 1000  # beyond this, the client with the most runs loses its oldest idle run
     stored_scenarios: int = 200
     actions: int = 1000  # injected actions of a run
     events: int = 20_000  # events in one answer
@@ -117,7 +116,7 @@ class ServerLimits:
     experiment_runs: int = 5_000
     experiment_seconds: float = 300.0
     # Classroom
-    lectures: int = 1_000  # stored lectures; beyond this, the oldest are deleted
+    lectures: int = 1_000  # a lecture without votes is deleted after this many newer lectures
     phones: int = 1_000  # phones per lecture
     polls: int = 100  # questions per lecture
     lessons: int = 1_000  # shared lessons, which have a short URL
@@ -151,7 +150,9 @@ class ServerLimits:
     class_capacity: int = 10_000_000_000  # total size of the staff's classes
     guest_class_capacity: int = 1_000_000_000  # total size of all guests' classes
     guest_classes: int = 2_000  # their number, because corrections may enlarge each of them
-    # Stored runs of guests, with their actions. Beyond these limits, old idle runs are deleted.
+    # Stored runs. At a limit, old plain runs are deleted; `runs/capacity` defines those.
+    stored_runs: int = 1000  # number of plain runs; those of guests are counted separately
+    run_bytes: int = 2_000_000_000  # total size of the runs that are not from guests
     guest_run_bytes: int = 10_000_000  # total size of one guest's runs
     all_guest_run_bytes: int = 200_000_000  # total size of all guests' runs
 

@@ -32,6 +32,7 @@ ProblemKind = Literal[
     "not-yours",
     "nothing-to-undo",
     "outdated",
+    "runs-full",
     "shipped-scenario",
     "too-large",
     "unknown-grading",

@@ -11,7 +11,7 @@
   }: {
     problem: Problem;
     /** Called by the "Try again" button. If it is omitted, there is no such button. */
-    again?: () => void;
+    again?: (() => void) | undefined;
     /** Whether to show a link to the start page. */
     home?: boolean;
   } = $props();

@@ -7,6 +7,7 @@
   import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import { splitOf } from "../run/split";
+  import { isOfKind } from "../run/api";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import SidePanel from "../ui/SidePanel.svelte";
   import { scale } from "../ui/theme.svelte";
@@ -124,7 +125,13 @@
     {/if}
   </div>
   {#if run.model.problem}
-    <main class="message"><ErrorPanel problem={run.model.problem} home={!run.source.offline} /></main>
+    <main class="message">
+      <ErrorPanel
+        problem={run.model.problem}
+        again={isOfKind(run.model.problem, "not-computable") ? () => location.reload() : undefined}
+        home={!run.source.offline}
+      />
+    </main>
   {:else}
     <main class={["desk", { three: columns.left.length, guided: card, asking: panel, staged: isStage }]}>
       <h1 class="visually-hidden">{run.info?.name ?? "Run"}</h1>

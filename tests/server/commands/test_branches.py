@@ -264,7 +264,7 @@ def test_branch_requests_for_an_unknown_run_return_404(client: FlaskClient, run:
 def crowded(tmp_path: Path) -> Iterator[FlaskClient]:
     from ringscope.server.limits import ServerLimits
 
-    limits = ServerLimits(stored_runs=2)
+    limits = ServerLimits(stored_runs=1)
     with application(Config(tmp_path, static=tmp_path / "static", limits=limits)) as made:
         yield made
 
@@ -272,6 +272,5 @@ def crowded(tmp_path: Path) -> Iterator[FlaskClient]:
 @pytest.mark.slow
 def test_storing_a_branch_never_evicts_its_parent(crowded: FlaskClient) -> None:
     old = post(crowded, "/api/runs", {"text": SMALL, "paused": True})["id"]
-    post(crowded, "/api/runs", {"text": SMALL, "paused": True})
     branch = branch_of(crowded, old, 0)
     assert [run["id"] for run in read(crowded, "/api/runs")] == [branch, old]

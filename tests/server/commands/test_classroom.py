@@ -36,6 +36,15 @@ def vote(client: FlaskClient, lecture: str, who: dict[str, str], choice: int) ->
 
 
 @pytest.mark.slow
+def test_only_lectures_without_votes_give_way_to_new_ones(tmp_path: Path) -> None:
+    with application(Config(tmp_path, token="secret", limits=ServerLimits(lectures=1))) as client:
+        vote(client, voted := asking(client), GUEST, 1)
+        lectures = voted, asking(client), asking(client)
+        statuses = [client.get(lecture, headers=STAFF).status_code for lecture in lectures]
+    assert statuses == [200, 404, 200]
+
+
+@pytest.mark.slow
 def test_the_last_vote_of_each_phone_counts_and_survives_a_restart(tmp_path: Path) -> None:
     config = Config(tmp_path, token="secret", guests=False)
     with application(config) as client:

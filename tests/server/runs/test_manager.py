@@ -373,6 +373,38 @@ def test_a_large_run_deleted_while_it_is_restored_leaves_no_process(
     assert ended == [(session.id, True)], "and it was not computed to the end"
 
 
+@pytest.mark.usefixtures("small_is_large")
+def test_a_run_whose_worker_has_died_continues_with_its_actions(open_runs: Open) -> None:
+    runs = open_runs()
+    session = start(runs, "small", SMALL, paused=True)
+    session.step(5)
+    runs.act(session, "FAIL 3")
+    session._engine.close("killed")
+    session.step(10)
+    assert (runs.info(session.id).state, session.tick) == ("broken", 5)
+
+    revived = runs.find(session.id)
+    runs.step(revived)
+    assert (revived.state, revived.error, revived.tick) == ("paused", None, 6)
+    assert seen(revived).peers[2].state == "failed"
+    revived._engine.close("killed while it was paused")
+    runs.step(runs.find(session.id))
+    assert runs.info(session.id).tick == 7
+
+
+@pytest.mark.usefixtures("small_is_large")
+def test_a_worker_that_dies_while_a_run_is_restored_costs_no_progress(
+    open_runs: Open, time: VirtualTime
+) -> None:
+    session = start(open_runs(), "small", SMALL, paused=True)
+    session.step(30)
+    runs = open_runs()
+    time.at(time.seconds, lambda: runs._workers._open()[0].close("killed"))
+    with pytest.raises(ProblemError, match="killed"):
+        runs.find(session.id)
+    assert runs.find(session.id).tick == 30
+
+
 # --- branches, guests and notifications ----------------------------------------------------------
 
 
@@ -439,12 +471,53 @@ def test_a_guest_can_neither_start_nor_branch_a_run_with_code(open_runs: Open) -
         runs.branch(parent.id, 0, owner="ann")
 
 
-def test_a_new_branch_does_not_displace_its_parent(open_runs: Open) -> None:
+def make_runs_with_work(runs: RunManager) -> set[str]:
+    """Return the ids of a run with a label, one with an action, one with a branch, and that."""
+    labelled = start(runs, "labelled", SMALL, paused=True)
+    runs.relabel(labelled.id, "Lecture 7")
+    crashed = start(runs, "crashed", SMALL, paused=True)
+    runs.act(crashed, "FAIL 3")
+    parent = start(runs, "parent", SMALL, paused=True)
+    return {labelled.id, crashed.id, parent.id, runs.branch(parent.id, 0).id}
+
+
+def test_runs_with_work_are_neither_deleted_nor_counted_at_the_limit(open_runs: Open) -> None:
+    kept = make_runs_with_work(open_runs(stored_runs=1))
     runs = open_runs(stored_runs=1)
-    runs.branch(start(runs, "small", SMALL, paused=True).id, 0)
-    assert len(runs.all()) == 2
-    start(runs, "other", SMALL, paused=True)
-    assert len(runs.all()) == 1
+    of_lesson = new_run(RunInputs("small", SMALL, 1), label="Lesson: Quorums", of_lesson=True)
+    runs.start(of_lesson, paused=True)
+    newest = start(runs, "plain", SMALL, paused=True)
+    assert {run.id for run in runs.all()} == {*kept, newest.id}
+
+
+def test_a_new_run_is_refused_while_runs_with_work_fill_the_space(open_runs: Open) -> None:
+    long = SMALL + "#" * 900 + "\n"
+    runs = open_runs()
+    kept = make_runs_with_work(runs)
+    plain = start(runs, "plain", long, paused=True)
+    runs = open_runs(run_bytes=runs._storage.index.count_bytes(""))
+    replacement = start(runs, "plain", long, paused=True)
+    assert {run.id for run in runs.all()} == {*kept, replacement.id} != {*kept, plain.id}
+
+    runs.relabel(replacement.id, "mine")
+    for ask in (lambda: start(runs, "plain", long), lambda: runs.branch(replacement.id, 0)):
+        with pytest.raises(ProblemError) as refusal:
+            ask()
+        assert refusal.value.problem.type.endswith(":runs-full")
+    assert len(runs.all()) == 5
+    runs.delete(replacement.id)
+    start(runs, "plain", long, paused=True)
+
+
+def test_a_guests_runs_with_work_stay_and_do_not_use_the_space_of_others(open_runs: Open) -> None:
+    runs = open_runs(guest_run_bytes=15_000)
+    inputs = RunInputs("long", SMALL + ("#" * 999 + "\n") * 10, 1)
+    kept = runs.start(new_run(inputs, label="mine", owner="ann"), paused=True)
+    with pytest.raises(ProblemError, match="runs of one guest"):
+        runs.start(new_run(inputs, owner="ann"), paused=True)
+    other = runs.start(new_run(inputs, owner="bob"), paused=True)
+    runs.start(new_run(inputs), paused=True)
+    assert [run.id for run in runs.list_of_guests()] == [other.id, kept.id]
 
 
 def test_closing_saves_the_progress_but_no_undone_action_or_early_grade(open_runs: Open) -> None:

@@ -151,10 +151,11 @@ def test_restore_stops_when_it_is_no_longer_wanted(session, time):
     assert (session.tick, session.state) == (59, "paused")
 
 
-def test_a_broken_run_is_still_broken_after_it_is_restored(open_session):
+def test_a_broken_run_can_advance_after_it_is_restored(open_session):
     session = open_session(state="broken", error="a reason")
     session.restore(5)
-    assert (session.state, session.error) == ("broken", "a reason")
+    session.step()
+    assert (session.state, session.error, session.tick) == ("paused", None, 6)
 
 
 def test_an_error_in_the_background_task_breaks_the_run(session, time, listener, caplog):

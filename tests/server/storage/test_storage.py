@@ -53,14 +53,14 @@ def test_only_one_server_can_use_a_folder(storage: Storage, tmp_path: Path) -> N
     other.close()
 
 
-def test_finished_and_broken_runs_keep_their_state_after_reopening(
+def test_after_reopening_a_broken_run_is_paused_and_a_finished_run_is_finished(
     storage: Storage, tmp_path: Path
 ) -> None:
     storage.add_run(stored(state="finished"))
     storage.add_run(stored(id="other", state="broken", error="why"))
     other = again(storage, tmp_path)
     assert [(run.id, run.state, run.error) for run in other.runs()] == [
-        ("other", "broken", "why"),
+        ("other", "paused", None),
         ("run", "finished", None),
     ]
     other.close()

@@ -20,7 +20,7 @@ from ringscope.server.commands.scenario_choice import (
 from ringscope.server.commands.table import event, rest
 from ringscope.server.commands.uploads import ONE_CONF
 from ringscope.server.limits import MAX_STEP, MAX_WEB_SEED, is_large
-from ringscope.server.problems import invalid, too_many
+from ringscope.server.problems import invalid, too_many, unauthorized
 from ringscope.server.runs.tasks import frame_at
 from ringscope.server.runtime import ClientDisconnectedError
 from ringscope.server.services import Services
@@ -50,9 +50,18 @@ Label = Annotated[str, Meta(max_length=MAX_LABEL, description="what to call this
 
 
 @rest("GET /api/runs")
-def list_runs(server: Services) -> list[RunInfo]:
+def list_runs(
+    server: Services,
+    guests: Annotated[
+        bool, Meta(description="list the runs of all guests; needs the token")
+    ] = False,
+) -> list[RunInfo]:
     """List the runs, newest first. Runs that belong to other guests are left out."""
-    return server.runs.all(server.caller.key)
+    if not guests:
+        return server.runs.all(server.caller.key)
+    if not server.caller.is_staff:
+        raise unauthorized("you need the server's token to list the runs of guests")
+    return server.runs.list_of_guests()
 
 
 @rest("POST /api/runs", status=201, location="/api/runs/{0.id}", upload=ONE_CONF, open_to="guests")

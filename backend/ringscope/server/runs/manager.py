@@ -2,15 +2,14 @@
 
 The database holds the inputs, the progress and the final grade of a run, but not its state. When a
 run is needed that is not in memory, it is *restored*: computed again up to the tick that it had
-reached. At the limit of stored runs, the client with the most runs loses its oldest idle run.
-The runs of guests are also limited by their size.
+reached. A run whose worker process has died is restored in the same way. The module `capacity`
+limits the stored runs.
 """
 
-from collections import Counter, defaultdict, deque
-from collections.abc import Callable, Iterable, Sequence
+import logging
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from functools import reduce
-from operator import attrgetter
 from threading import Lock
 
 from msgspec.structs import replace
@@ -22,8 +21,9 @@ from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import ServerLimits, is_large
-from ringscope.server.problems import ProblemError, conflict, invalid, not_found, too_many
+from ringscope.server.problems import ProblemError, conflict, invalid, not_found
 from ringscope.server.runs.broadcast import Broadcaster
+from ringscope.server.runs.capacity import RunCapacity
 from ringscope.server.runs.given_grade import is_from_earlier_release
 from ringscope.server.runs.replays import ReplayCache, ReplayedLog
 from ringscope.server.runs.session import Session
@@ -32,12 +32,13 @@ from ringscope.server.runs.undo import remove_actions
 from ringscope.server.runtime import Runtime
 from ringscope.server.storage.database import StorageFullError
 from ringscope.server.storage.log_storage import is_replay
-from ringscope.server.storage.run_index import size_of
 from ringscope.server.storage.storage import Storage
 from ringscope.server.storage.stored_run import RunEntry, StoredRun, check_label, family
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import ScenarioError
 from ringscope.support.yielding import yielding
+
+_log = logging.getLogger(__name__)
 
 
 class RunManager:
@@ -59,11 +60,15 @@ class RunManager:
         self._restoring: dict[str, Lock] = {}
         # For each run id, the client that started the run. This is lost at a restart.
         self._clients: dict[str, str] = {}
+        self._capacity = RunCapacity(storage.index, limits, self._sessions.is_idle, self._client_of)
         self._replays = ReplayCache(storage.logs, limits, runtime)
         self.publisher: Broadcaster | None = None
 
     def _has_viewers(self, run: str) -> bool:
         return self.publisher is not None and self.publisher.has_viewers(run)
+
+    def _client_of(self, run: RunEntry) -> str:
+        return run.owner or self._clients.get(run.id, "")
 
     # --- reading ---------------------------------------------------------------------------------
 
@@ -73,6 +78,10 @@ class RunManager:
         These are the runs started with the token, and the runs of the guest whose key is `guest`.
         """
         return self._infos(reversed(self._storage.index.list_visible(guest)))
+
+    def list_of_guests(self) -> list[RunInfo]:
+        """Return the runs of all guests, newest first, without their scenario texts."""
+        return self._infos(reversed(self._storage.index.list_of_guests()))
 
     def family(self, run: str, guest: str = "") -> list[RunInfo]:
         """Return the tree of branches that `run` belongs to, oldest first, without scenario texts.
@@ -128,14 +137,18 @@ class RunManager:
         Raises `ProblemError` if the run does not exist, cannot be computed, or is the replay of a
         log.
         """
+        self._sessions.unload_if_lost(run)
         if session := self._sessions.use(run):
             return session
         self._check_exists(run)
         with self._restoring.setdefault(run, Lock()):
             session = self._sessions.get(run)
             if session is None:
-                session = self._open(self._stored(run), run)
+                stored = self._stored(run)
+                session = self._open(stored, run)
                 self._sessions.add(session)
+                if stored.state != session.state:
+                    self.on_progress(session)
         return session
 
     def grade(self, run: str, tick: int | None = None) -> RunGrade:
@@ -246,7 +259,11 @@ class RunManager:
             self._limits.parse_actions(stored.inputs, line, tick)
         session = self._create(stored, client)
         if line:
-            self.act(session, line)
+            try:
+                self.act(session, line)
+            except ProblemError:  # The actions may not fit into the space for runs.
+                self.delete(session.id)
+                raise
         return session
 
     def relabel(self, run: str, label: str) -> RunInfo:
@@ -275,9 +292,10 @@ class RunManager:
     def act(self, session: Session, line: str | list[str]) -> None:
         """Inject one or more actions, such as `FAIL 3`, into the next tick of a run."""
         if (stored := session.stored).owner:
+            session.check_can_advance()
             actions = self._limits.parse_actions(stored.inputs, line, session.tick)
             inputs = reduce(RunInputs.with_action, actions, stored.inputs)
-            self._free_capacity_for_guest(replace(stored, inputs=inputs))
+            self._evict(self._capacity.choose_for_bytes(replace(stored, inputs=inputs)))
         session.act(line, self._limits)
 
     def delete(self, run: str) -> None:
@@ -349,7 +367,7 @@ class RunManager:
         """Compute a new run up to its tick, store it, and add its session to the pool."""
         session = self._open(stored, stored.parent)
         try:
-            self._free_storage_capacity(stored)
+            self._evict(self._capacity.choose_for_new(stored))
             self._storage.add_run(stored)
         except ProblemError:
             session.close()
@@ -395,73 +413,12 @@ class RunManager:
         grade = self._storage.grade(run.id) if run.state == "finished" else None
         return grade if grade and is_from_earlier_release(grade) else None
 
-    def _free_storage_capacity(self, new: StoredRun) -> None:
-        """Delete idle runs until `new` fits within the limit of stored runs, or none is left.
-
-        The client with the most runs loses its oldest run first. The parent of `new` is kept. Runs
-        of guests are counted separately, so they never displace a run started with the token.
-        """
-        if new.owner:
-            self._free_capacity_for_guest(new)
-        runs = self._storage.index.list_owned(by_guests=bool(new.owner))
-        for old in self._choose_evicted(runs, self._limits.stored_runs - 1, lambda _: 1, new):
-            self.delete(old.id)
-
-    def _free_capacity_for_guest(self, run: StoredRun) -> None:
-        """Delete idle runs of guests until `run` fits within the limits on their bytes.
-
-        Raises `ProblemError`, and deletes nothing, if too few runs are idle.
-        """
-        size = size_of(run)
-        weight_of = attrgetter("size")
-        of_guests = self._storage.index.list_owned(by_guests=True)
-        of_owner = [old for old in of_guests if old.owner == run.owner]
-        evicted: set[RunEntry] = set()
-        for runs, limit, whose in (
-            (of_owner, self._limits.guest_run_bytes, "one guest"),
-            (of_guests, self._limits.all_guest_run_bytes, "all guests"),
-        ):
-            kept = [old for old in runs if old.id != run.id and old not in evicted]
-            # An earlier release may have stored far more. We only keep that from growing, because
-            # deleting it all at once would lose much work.
-            capacity = max(limit, sum(map(weight_of, runs))) - size
-            evicted.update(self._choose_evicted(kept, capacity, weight_of, run))
-            if sum(old.size for old in kept if old not in evicted) > capacity:
-                raise too_many(
-                    f"the runs of {whose} can take at most {limit} bytes on this server; delete "
-                    "one of your runs, or use a shorter scenario",
-                    "too-large",
-                )
-        for old in evicted:
-            self.delete(old.id)
-
-    def _choose_evicted(
-        self, runs: list[RunEntry], limit: int, weight_of: Callable[[RunEntry], int], new: StoredRun
-    ) -> list[RunEntry]:
-        """Return the runs to delete, so that the total weight of the others is at most `limit`.
-
-        The client with the most weight loses its oldest idle run first. `runs` must be sorted
-        oldest first. The parent of `new` is kept. If too few runs can be deleted, the others still
-        exceed the limit.
-        """
-        if (excess := sum(map(weight_of, runs)) - limit) <= 0:
-            return []
-        weights = Counter[str]()
-        candidates = defaultdict[str, deque[int]](deque)  # Indexes in `runs`, by client.
-        for index, run in enumerate(runs):
-            client = run.owner or self._clients.get(run.id, "")
-            weights[client] += weight_of(run)
-            if run.id != new.parent and self._sessions.is_idle(run.id):
-                candidates[client].append(index)
-        evicted = []
-        while excess > 0 and candidates:
-            client = max(candidates, key=lambda name: (weights[name], -candidates[name][0]))
-            evicted.append(run := runs[candidates[client].popleft()])
-            weights[client] -= weight_of(run)
-            excess -= weight_of(run)
-            if not candidates[client]:
-                del candidates[client]
-        return evicted
+    def _evict(self, runs: Iterable[RunEntry]) -> None:
+        for run in runs:
+            # Other requests may run during a deletion, and may label the next run.
+            if self._storage.index.is_plain(run.id):
+                _log.info("deleting the old run %s, which has no label, action or branch", run.id)
+                self.delete(run.id)
 
     def _check_reached(self, run: StoredRun, tick: int | None) -> None:
         session = self._sessions.get(run.id)

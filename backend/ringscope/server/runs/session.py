@@ -69,8 +69,7 @@ def _without_waiting_actions(stored: StoredRun) -> RunInputs:
     """Return the run's inputs without the actions that were last injected for its next tick."""
     inputs = stored.inputs
     count = len(stored.inputs.lines)
-    # A broken run may have applied these actions in the tick that failed.
-    while count and stored.state != "broken" and inputs.actions[count - 1].tick == stored.tick:
+    while count and inputs.actions[count - 1].tick == stored.tick:
         count -= 1
     return replace(inputs, lines=inputs.lines[:count]) if count < len(inputs.lines) else inputs
 
@@ -79,8 +78,9 @@ class Session:
     """A run in memory, which can be advanced, paused, inspected and given new actions.
 
     A new session is at tick 0. Call `restore` to compute it up to a later tick. If a tick fails or
-    the worker process dies, the run becomes "broken", and other runs are not affected. The
-    constructor raises `WorkerDiedError` if a worker process is needed and cannot be started.
+    the worker process dies, the session becomes "broken", and other runs are not affected. A new
+    session of that run is paused, because the cause may be gone. The constructor raises
+    `WorkerDiedError` if a worker process is needed and cannot be started.
 
     Attributes:
         large: Whether the run is computed in its own worker process.
@@ -99,8 +99,8 @@ class Session:
         self.large = is_large(stored.inputs)
         self.tick = 0
         self.ticks = stored.inputs.ticks
-        self.state: RunState = "paused" if stored.state == "running" else stored.state
-        self.error = stored.error
+        self.state: RunState = "finished" if stored.state == "finished" else "paused"
+        self.error = None if stored.state == "broken" else stored.error
         self._stored = stored
         self._workers = workers
         self._runtime = runtime
@@ -153,6 +153,19 @@ class Session:
     def stepping(self) -> bool:
         """Whether a call of `step` is in progress."""
         return self._steps_running > 0
+
+    @property
+    def has_lost_worker(self) -> bool:
+        """Whether the worker process has ended, so that only a new session can continue the run."""
+        try:
+            self._check_worker()
+        except WorkerDiedError:
+            return True
+        return False
+
+    def _check_worker(self) -> None:
+        if isinstance(self._engine, Worker):
+            self._engine.check()
 
     @property
     def stored(self) -> StoredRun:
@@ -276,7 +289,8 @@ class Session:
         except WorkerDiedError as error:
             self._mark_broken(error.reason)
             raise conflict(
-                f"run {self.id} cannot be shown: {error.reason}", "not-computable"
+                f"run {self.id} cannot be shown: {error.reason}. Nothing is lost; try again",
+                "not-computable",
             ) from None
 
     def _is_live(self, tick: int | None) -> bool:
@@ -299,10 +313,16 @@ class Session:
     def restore(self, tick: int, wanted: Callable[[], bool] = always_wanted) -> None:
         """Compute the run up to `tick` as fast as possible, yielding to other requests on the way.
 
-        This stops early, without an exception, if `wanted()` returns False or the run breaks.
+        This stops early, without an exception, if `wanted()` returns False or a tick fails.
+        Raises `WorkerDiedError` if the worker process dies, and closes the session.
         """
         while self.tick < tick and wanted() and self._advance(tick - self.tick) is not None:
             self._runtime.yield_now()
+        try:
+            self._check_worker()
+        except WorkerDiedError:
+            self.close()  # Otherwise its earlier tick would replace the run's stored progress.
+            raise
         if self.tick >= self.ticks:
             self.state = "finished"
 
@@ -311,7 +331,7 @@ class Session:
 
         Raises `ProblemError` if the run is finished or broken.
         """
-        self._check_can_advance()
+        self.check_can_advance()
         if self.state == "running":
             return
         self._control_generation += 1
@@ -338,7 +358,7 @@ class Session:
         This blocks until the ticks are computed. A concurrent `pause`, `resume` or `step` ends it
         early.
         """
-        self._check_can_advance()
+        self.check_can_advance()
         if not 1 <= ticks <= MAX_STEP:
             raise invalid(f"a step must be between 1 and {MAX_STEP} ticks, not {ticks}")
         self.state = "paused"
@@ -367,7 +387,7 @@ class Session:
 
         If any action is invalid, this raises `ProblemError` and injects nothing.
         """
-        self._check_can_advance()
+        self.check_can_advance()
         for action in limits.parse_actions(self.inputs, line, self.tick):
             self._listener.on_action(self, len(self.inputs.lines), str(action))
             self.inputs = self.inputs.with_action(action)
@@ -390,7 +410,8 @@ class Session:
         self._listener.on_undo(self, len(self.inputs.lines))
         self._listener.on_change(self)
 
-    def _check_can_advance(self) -> None:
+    def check_can_advance(self) -> None:
+        """Raise `ProblemError` if the run is finished or broken."""
         if self.state == "finished":
             raise conflict(f"run {self.id} has finished; start it again as a new run", "ended")
         if self.state == "broken":
@@ -444,6 +465,10 @@ class Session:
                     engine.advance(ticks, inf if self.large else SLICE_SECONDS, lines)
                 )
             except WorkerDiedError as error:
+                # The run continues from before this batch, which might kill a new process too.
+                # But a run cannot have injected actions in its future.
+                action_ticks = [action.tick for action in self.inputs.actions]
+                self.tick = max([min(self.tick, start_tick), *action_ticks])
                 self._mark_broken(error.reason)
                 return None
             # The batch size stays 1 for a user's node. Its exception can end a batch early, and

@@ -76,6 +76,18 @@ class SessionPool:
             self._ticks += session.tick
             session.close()
 
+    def unload_if_lost(self, run: str) -> None:
+        """Unload the session of a run if its worker process has died, so that it can be restored.
+
+        A needed session stays, until its viewers or its step have been given the reason.
+        """
+        session = self._sessions.get(run)
+        if session and not self._is_needed(session) and session.has_lost_worker:
+            session.pause()
+            # Another request may have replaced the session while its process was ended.
+            if self._sessions.get(run) is session:
+                self._unload(session)
+
     def _unload(self, session: Session) -> None:
         self._store_progress(session)
         self.remove(session.id)

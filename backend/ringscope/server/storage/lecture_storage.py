@@ -44,7 +44,10 @@ class LectureStorage:
         self._database = database
 
     def save(self, lecture: StoredLecture, max_lectures: int) -> None:
-        """Insert or update a lecture, and delete all but the newest `max_lectures` lectures."""
+        """Insert or update a lecture.
+
+        Lectures without votes are deleted, unless they are among the newest `max_lectures`.
+        """
         with self._database.transaction():
             self._database.write(
                 "INSERT INTO lectures (code, lecture) VALUES (?, ?) "
@@ -53,7 +56,8 @@ class LectureStorage:
                 msgspec.json.encode(lecture),
             )
             self._database.write(
-                "DELETE FROM lectures WHERE number <= (SELECT max(number) FROM lectures) - ?",
+                "DELETE FROM lectures WHERE number <= (SELECT max(number) FROM lectures) - ? "
+                "AND NOT EXISTS (SELECT 1 FROM votes WHERE votes.lecture = lectures.code)",
                 max_lectures,
             )
 

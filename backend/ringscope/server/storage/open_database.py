@@ -159,6 +159,8 @@ def _open(file: Path) -> Database:
             migrate(database, file)
             # Runs that were running when the server was killed are no longer advancing.
             database.write("UPDATE runs SET state = 'paused' WHERE state = 'running'")
+            # The cause may be gone, such as a lack of memory. If not, the run breaks again.
+            database.write("UPDATE runs SET state = 'paused', error = NULL WHERE state = 'broken'")
     except BaseException:
         database.close()
         raise

@@ -30,6 +30,11 @@ _RELATIVES = """id IN (
         )
     SELECT id FROM down
 )"""
+#: Selects the runs that hold no work of a user. The label of a lesson's run is not the user's.
+_PLAIN = """parent IS NULL AND (label = '' OR of_lesson)
+    AND NOT EXISTS (SELECT 1 FROM actions WHERE run = runs.id)
+    AND NOT EXISTS (SELECT 1 FROM runs AS branches WHERE branches.parent = runs.id)"""
+_OF_GUESTS = "owner > ''"
 
 _decode = msgspec.json.Decoder(RunInfo).decode
 
@@ -53,9 +58,25 @@ class RunIndex:
         """Return the runs that were started with the token, or by the guest with this key."""
         return self._select("owner IN ('', ?)", guest)
 
-    def list_owned(self, *, by_guests: bool) -> list[RunEntry]:
-        """Return either the runs of all guests, or all other runs."""
-        return self._select("owner > ''" if by_guests else "owner = ''")
+    def list_of_guests(self) -> list[RunEntry]:
+        """Return the runs of all guests."""
+        return self._select(_OF_GUESTS)
+
+    def list_plain(self, *, of_guests: bool) -> list[RunEntry]:
+        """Return the runs without a label, action, branch or parent: of guests, or all others."""
+        owners = _OF_GUESTS if of_guests else "owner = ''"
+        return self._select(f"{owners} AND {_PLAIN}")
+
+    def is_plain(self, run: str) -> bool:
+        """Return whether a run exists, and has no label, action, branch or parent."""
+        return bool(self._select(f"id = ? AND {_PLAIN}", run))
+
+    def count_bytes(self, owner: str | None) -> int:
+        """Return the total size of the runs of `owner`, or of all guests if it is None."""
+        query = "SELECT total(size) FROM runs WHERE "
+        if owner is None:
+            return int(self._database.value(query + _OF_GUESTS))
+        return int(self._database.value(query + "owner = ?", owner))
 
     def list_branches(self, run: str) -> list[RunEntry]:
         """Return the runs whose parent is `run`."""

@@ -40,6 +40,7 @@ _log = logging.getLogger(__name__)
 _LIMITS = ServerLimits(
     peers=1000,
     stored_runs=200,
+    run_bytes=64_000_000,
     log_capacity=64_000_000,
     class_capacity=128_000_000,
     check_seconds=300.0,
