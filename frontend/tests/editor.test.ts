@@ -3,7 +3,8 @@ import { afterEach, beforeEach, describe, expect, it, vi } from "vitest";
 import { Checker } from "../src/editor/checker.svelte";
 import { conf } from "../src/editor/codeEditor";
 import { findOffer, wordKindAt } from "../src/editor/confCompletion";
-import { Draft, draftOf, saveEdits, loadEdits } from "../src/editor/draft.svelte";
+import type { NodeInfo } from "../src/wire";
+import { Draft, draftOf, saveEdits, loadEdits, moveEdits } from "../src/editor/draft.svelte";
 import { diffLines, changedLineCount, nextDueLine, findDivergence, tickOf } from "../src/editor/confLines";
 import type { CheckedConf, ConfWord } from "../src/wire";
 import { info } from "./fixtures";
@@ -251,9 +252,20 @@ describe("a draft", () => {
     expect(draft.changedLines).toBe(1);
   });
 
-  it("is dropped from the storage after twenty newer ones", () => {
-    for (let i = 0; i <= 20; i++) saveEdits(`run ${i}`, { name: "read", base: "", text: String(i) });
-    expect([loadEdits("run 0"), loadEdits("run 1")?.text, loadEdits("run 20")?.text]).toEqual([null, "1", "20"]);
+  it("stays in the storage however many newer ones there are", () => {
+    for (let i = 0; i <= 100; i++) saveEdits(`run ${i}`, { name: "read", base: "", text: String(i) });
+    expect(loadEdits("run 0")?.text).toBe("0");
+  });
+
+  it("moves to the run of newly saved code, and then names that code", () => {
+    const runOf = (reference: string) =>
+      info({ id: reference, conf: `NODE: ${reference}\n`, node: { reference } as NodeInfo });
+    const [before, after] = [runOf("store@1"), runOf("store@2")];
+    draftOf(before).text += "AT 9 FAIL 2\n";
+    moveEdits(before, after);
+    const edited = "NODE: store@2\nAT 9 FAIL 2\n";
+    expect([draftOf(after).text, draftOf(after).newLines]).toEqual([edited, []]);
+    expect([loadEdits(before.id), loadEdits(after.id)?.text]).toEqual([null, edited]);
   });
 });
 

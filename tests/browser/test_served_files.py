@@ -10,7 +10,7 @@ from playwright.sync_api import Page, expect
 from tests.analysis.lessons.test_exercises import STEPS, solved
 from tests.browser.diagnostics import serving
 from tests.browser.test_access import serious
-from tests.browser.workbench import expect_text
+from tests.browser.workbench import expect_text, open_scenario
 
 from ringscope.benchmarks.browser import ask
 from ringscope.simulation.scenario.run_id import run_link
@@ -45,9 +45,16 @@ def test_page_reruns_a_saved_file_and_stays_at_the_same_tick(
     expect(alerts.filter(has_text="store.py:1: SyntaxError")).to_be_visible()
     assert run in page.url
 
+    open_scenario(page)
+    editor = page.get_by_role("textbox", name="Scenario as text")
+    editor.press("ControlOrMeta+Home")
+    page.keyboard.type("# not saved yet\n")
+
     file.write_text(solved("store", 2), "utf-8")
     expect(page).not_to_have_url(re.compile(run))
     expect(ring).to_be_visible()
+    expect(editor).to_contain_text("# not saved yet")
+    expect_text(page, "edited: 1 line differs")
     expect(page.get_by_text("SyntaxError")).to_have_count(0)
 
     page.go_back()

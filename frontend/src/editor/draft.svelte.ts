@@ -104,10 +104,28 @@ export function draftOf(info: RunInfo): Draft {
   if (!draft) {
     const parentDraft = info.parent === null ? undefined : drafts.get(info.parent);
     draft = new Draft(info.name, info.conf, withRulesOf(info.conf, loadEdits(info.id)) ?? parentDraft?.edits);
-    drafts.set(info.id, draft);
-    if (drafts.size > MAX_DRAFTS) drafts.delete(drafts.keys().next().value!);
+    rememberDraft(info.id, draft);
   }
   return draft;
+}
+
+/** Move the edits of the run `old` to `renewed`, which repeats it with newer files. They then name the newer code. */
+export function moveEdits(old: RunInfo, renewed: RunInfo): void {
+  const draft = draftOf(old);
+  if (!draft.edits) return;
+  const withNewCode = (text: string) =>
+    old.node && renewed.node ? text.replaceAll(old.node.reference, () => renewed.node!.reference) : text;
+  const { name, base, text } = draft.edits;
+  const edits = { name, base: withNewCode(base), text: withNewCode(text) };
+  draft.revert();
+  saveEdits(old.id, null);
+  saveEdits(renewed.id, edits);
+  rememberDraft(renewed.id, new Draft(renewed.name, renewed.conf, edits));
+}
+
+function rememberDraft(id: string, draft: Draft): void {
+  drafts.set(id, draft);
+  if (drafts.size > MAX_DRAFTS) drafts.delete(drafts.keys().next().value!);
 }
 
 // --- edits are kept in the browser's storage until they are reverted ---
@@ -119,9 +137,6 @@ export interface Edits {
   readonly text: string;
 }
 
-/** Maximum number of texts with saved edits; the oldest are dropped. */
-const MAX_SAVED = 20;
-const SAVED_IDS_KEY = "drafts";
 const storageKey = (id: string) => `draft.${id}`;
 
 /** Return the edits saved in the browser for a run's id (or "new", for a new scenario), or null if there are none. */
@@ -141,15 +156,11 @@ function withRulesOf(conf: string, edits: Edits | null): Edits | null {
   return { ...edits, base: add(edits.base), text: add(edits.text) };
 }
 
-/** Save edits in the browser under `id`, or delete them if `edits` is null. Only the most recent edits are kept. */
+/** Save edits in the browser under `id`, or delete them if `edits` is null. */
 export function saveEdits(id: string, edits: Edits | null): void {
-  const others = (JSON.parse(localStorage.getItem(SAVED_IDS_KEY) ?? "[]") as string[]).filter((other) => other !== id);
-  const ids = edits ? [id, ...others] : others;
-  for (const old of ids.splice(MAX_SAVED)) localStorage.removeItem(storageKey(old));
   try {
     if (edits) localStorage.setItem(storageKey(id), JSON.stringify(edits));
     else localStorage.removeItem(storageKey(id));
-    localStorage.setItem(SAVED_IDS_KEY, JSON.stringify(ids));
   } catch {
     // The storage is full. The draft is still kept in memory.
   }

@@ -14,6 +14,7 @@
    * It also shows the banners with the node's warnings and current grade.
    */
   import { onDestroy, untrack } from "svelte";
+  import { moveEdits } from "../editor/draft.svelte";
   import { link, router } from "../routing/router.svelte";
   import { IS_LOCALHOST, IS_SITE } from "../routing/routes";
   import { ApiError, renewRun } from "../run/api";
@@ -62,7 +63,8 @@
     const [request, requestedVersions] = [++requests, versions];
     [isBusy, refusal] = [true, null];
     try {
-      const { id, actions } = await renewRun(run.id);
+      const repeated = await renewRun(run.id);
+      const { id, actions } = repeated;
       if (request !== requests || id === run.id) return;
       const dropped = run.info!.actions.length - actions.length;
       if (dropped > 0)
@@ -72,6 +74,7 @@
           "bad",
         );
       else showToast(files.map(({ file }) => file).join(", "), "Ran again");
+      moveEdits(run.info!, repeated);
       renewed = { run: id, versions: requestedVersions };
       router.go(run.routeIn(id, run.model.pastTick));
     } catch (error) {

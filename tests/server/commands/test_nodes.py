@@ -366,3 +366,19 @@ def test_saving_a_helper_module_reloads_its_node_and_old_runs_keep_their_code(fi
     del LOADED[first["node"]["reference"]]
     with server_of(file) as served:
         assert "calm" in past(served, first)
+
+
+@pytest.mark.slow
+def test_a_scenario_saved_from_a_run_runs_the_file_as_it_is_now(file: Path) -> None:
+    def start(client: FlaskClient, scenario: str) -> Any:
+        return client.post("/api/runs", json={"scenario": scenario, "paused": True}).json
+
+    with server_of(file, files=(file,)) as client:
+        old = start(client, "mood")
+        client.post("/api/scenarios", json={"name": "saved", "text": old["conf"]})
+        file.write_text(SOURCE.replace("calm", "cheerful"), encoding="utf-8")
+        assert start(client, "saved")["node"] == start(client, "mood")["node"] != old["node"]
+        file.write_text("class Mood(", encoding="utf-8")
+        assert start(client, "saved")["type"].endswith(":not-loaded")
+    with server_of(file) as client:
+        assert start(client, "saved")["node"]["reference"] == old["node"]["reference"]
