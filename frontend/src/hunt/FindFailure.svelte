@@ -51,7 +51,7 @@
   const search = $derived(failureSearch.latest);
   const findings = $derived(search?.findings ?? []);
   const rate = $derived(
-    search && search.seconds > 1 && search.tried > search.seconds
+    search && !search.shrinking && search.seconds > 1 && search.tried > search.seconds
       ? `, ${Math.round(search.tried / search.seconds)} a second`
       : "",
   );
@@ -143,10 +143,17 @@
             )}.
           {:else}No failure was found in these runs of {search.subject?.text ?? "the code"}. This does not prove that
             the code is correct, because other runs may fail.{/if}
-          {#if search?.tried}<span class="quiet small progress">{plural(search.tried, "run")} tried{rate}</span>{/if}
+          {#if search?.tried}<span class="quiet small progress">
+              {plural(search.tried, "run")} tried{rate}{search.shrinking && search.variants
+                ? `, and ${plural(search.variants, "shorter version")} of this failure`
+                : ""}
+            </span>{/if}
         </p>
         {#if failureSearch.running}
-          <button onclick={() => failureSearch.stop()}>Stop</button>
+          <div class="row stop">
+            <span class="quiet small" role="timer">{failureSearch.seconds} s</span>
+            <button onclick={() => failureSearch.stop()}>Stop</button>
+          </div>
         {:else if search}
           <button onclick={() => failureSearch.start(name, text, strict || isNode)}>Search again</button>
         {/if}
@@ -198,6 +205,10 @@
 <style>
   .progress {
     margin-left: 0.5rem;
+  }
+  .stop {
+    flex: none;
+    font-variant-numeric: tabular-nums;
   }
   fieldset {
     min-width: 0;

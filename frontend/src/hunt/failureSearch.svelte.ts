@@ -16,6 +16,13 @@ class FailureSearch {
    * The node's assumptions about faults. They stay while `latest` is reset, so that their checkboxes keep the focus.
    */
   assumptions: readonly Assumption[] = $state.raw([]);
+  /**
+   * The whole seconds from the start of the latest search to the server's last answer.
+   *
+   * It shows that the search is alive, because slow code such as C++ can take many seconds for one step.
+   */
+  seconds = $state(0);
+  private startedAt = 0;
   /** The scenario of the latest search. `seed` grows with each search of it, so that each tries different faults. */
   private text = "";
   private seed = 0;
@@ -46,6 +53,7 @@ class FailureSearch {
     if (text !== this.text) [this.seed, this.assumptions] = [0, []];
     this.text = text;
     this.wasStrict = strict;
+    this.startedAt = performance.now();
     this.latest = this.problem = null;
     const allow = this.assumptions.length
       ? this.assumptions.filter((entry) => entry.is_dropped).map((entry) => entry.name)
@@ -94,6 +102,7 @@ class FailureSearch {
       let hunt = await response;
       while (hunt && request === this.requests) {
         this.latest = hunt;
+        this.seconds = Math.floor((performance.now() - this.startedAt) / 1000);
         if (!this.assumptions.length) this.assumptions = hunt.assumptions;
         if (hunt.state !== "running") return void (this.job = "");
         await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));

@@ -53,6 +53,7 @@ def hunt_failures(
             findings=state.list_findings(),
             assignment=state.describe_assignment(),
             lines=state.lines,
+            variants=state.variants,
             coverage=[*(check.text for check in state.coverage.checks), *state.coverage.lines],
             lacking=state.coverage.lacking,
             code=state.coverage.code,

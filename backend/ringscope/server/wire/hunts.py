@@ -31,6 +31,7 @@ class Hunt(msgspec.Struct, frozen=True):
         shrinking: Whether a failing schedule is being reduced to a smaller one.
         error: Why the search failed, or why the server cancelled it.
         lines: How many lines are left in the schedule that is being shrunk.
+        variants: How many simpler forms of that schedule have been run.
         coverage: Sentences that describe what the schedules have exercised and checked.
         assumptions: The assumptions that the node declares.
         node: The `NODE` value of the node under test, or null for the built-in store.
@@ -62,3 +63,4 @@ class Hunt(msgspec.Struct, frozen=True):
     lacking: Sequence[str] = ()
     subject: Subject | None = None
     assignment: str = ""
+    variants: int = 0
