@@ -110,6 +110,7 @@ def test_students_vote_by_phone_and_open_the_lesson_from_a_short_link(
     hardest = wall.get_by_role("dialog").get_by_role("listitem").first
     expect(hardest).to_contain_text(re.compile("peer 2.*1 of 3 right.*2 guessed: Yes", re.S))
     wall.get_by_role("button", name="End the lecture").click()
+    expect(wall.get_by_text("Lecture ended")).to_be_visible()
 
     wall.keyboard.press("Escape")
     wall.get_by_role("button", name="Share").click()

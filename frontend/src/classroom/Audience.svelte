@@ -105,7 +105,7 @@
   </Modal>
 {:else if dialog && lecture}
   <Modal title="Hardest first" width="64rem" onclose={close}>
-    <LectureResults {lecture} onend={() => presenter.end()} />
+    <LectureResults {lecture} />
   </Modal>
 {/if}
 

@@ -4,8 +4,9 @@
   import Prose from "../ui/Prose.svelte";
   import type { Lecture } from "../wire";
   import { byDifficulty, total } from "./difficulty";
+  import { presenter } from "./presenter.svelte";
 
-  let { lecture, onend }: { lecture: Lecture; onend: () => void } = $props();
+  let { lecture }: { lecture: Lecture } = $props();
   const questions = $derived(byDifficulty(lecture.results));
 
   function save() {
@@ -33,9 +34,16 @@
     <li class="empty">A question appears here after the class has voted and you have revealed its answer.</li>
   {/each}
 </ol>
+{#if presenter.endError}
+  <p class="notice bad" role="alert">
+    <strong>The server has not confirmed the end of the lecture.</strong>
+    {presenter.endError} The phones may still show the question. Try again.
+  </p>
+{/if}
 <p class="apart">
-  <button disabled={!lecture.results.length} onclick={save}>Download</button><button onclick={onend}>
-    End the lecture
+  <button disabled={!lecture.results.length} onclick={save}>Download</button>
+  <button aria-disabled={presenter.isEnding} onclick={() => presenter.end()}>
+    {presenter.isEnding ? "Ending…" : "End the lecture"}
   </button>
 </p>
 

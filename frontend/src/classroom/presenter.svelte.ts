@@ -12,13 +12,17 @@ class Presenter {
   lecture: Lecture | null = $state.raw(null);
   dialog: "invitation" | "results" | null = $state(null);
   isOffline = $state(false);
+  /** Whether `end` is waiting for the server. */
+  isEnding = $state(false);
+  /** Why the last call of `end` has failed, or "". */
+  endError = $state("");
   readonly url = $derived(`${location.origin}${ROOT}/join/${this.code}`);
 
   /**
    * The updates that the server has not received yet. None may be skipped, because any of them may reveal an answer.
    */
   private unsent: ShowQuestionBody[] = [];
-  private isSyncing = false;
+  private syncing: Promise<void> | null = null;
 
   /** Show the invitation dialog, and open a new lecture first if there is none. */
   async invite(title: string): Promise<void> {
@@ -45,14 +49,17 @@ class Presenter {
     void this.sync();
   }
 
-  /** Send the pending updates to the server, and fetch the current votes. */
-  async sync(): Promise<void> {
+  /** Send the pending updates to the server, and fetch the current votes. Only one such exchange runs at a time. */
+  sync(): Promise<void> {
+    return (this.syncing ??= this.exchange().finally(() => (this.syncing = null)));
+  }
+
+  private async exchange(): Promise<void> {
     const { code, unsent } = this;
-    if (!code || this.isSyncing) return;
-    this.isSyncing = true;
+    if (!code || this.isEnding) return;
     try {
       if (!unsent.length) this.lecture = await readLecture(code);
-      for (; unsent[0]; unsent.shift()) this.lecture = await showQuestion(code, unsent[0]);
+      await this.sendUnsent(code);
       this.isOffline = false;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
@@ -62,17 +69,36 @@ class Presenter {
       unsent.shift();
       showToast(error.message, "Could not send the change to the phones", "bad");
       if (status === 404) this.forget();
-    } finally {
-      this.isSyncing = false;
     }
   }
 
-  /** Show each phone its score, and leave the lecture. */
-  end(): void {
-    const code = this.code!;
-    this.show({ over: true });
+  /** Show each phone its score, and leave the lecture. Unless the server confirms this, the lecture stays open. */
+  async end(): Promise<void> {
+    const { code } = this;
+    if (!code || this.isEnding) return;
+    this.isEnding = true;
+    this.endError = "";
+    try {
+      // The scores depend on the updates that reveal an answer, so those go first.
+      await this.syncing;
+      await this.sendUnsent(code);
+      await showQuestion(code, { over: true });
+    } catch (error) {
+      if (!(error instanceof ApiError)) throw error;
+      // The dialog would hide a toast, but the user may have closed the dialog meanwhile.
+      if (this.dialog) this.endError = error.message;
+      else showToast(error.message, "The lecture has not ended", "bad");
+      return;
+    } finally {
+      this.isEnding = false;
+    }
     this.forget();
     showToast("The phones show their scores.", "Lecture ended", "good", { name: "Undo", run: () => this.enter(code) });
+  }
+
+  private async sendUnsent(code: string): Promise<void> {
+    const { unsent } = this;
+    for (; unsent[0]; unsent.shift()) this.lecture = await showQuestion(code, unsent[0]);
   }
 
   private enter(code: string): void {
@@ -82,6 +108,7 @@ class Presenter {
 
   private forget(): void {
     sessionStorage.removeItem(STORAGE_KEY);
+    this.endError = "";
     [this.code, this.lecture, this.dialog, this.unsent] = [null, null, null, []];
   }
 }
