@@ -1,5 +1,7 @@
 <script lang="ts">
-  /** Lists the most recent runs with their result and points, and lets the user select two of them to compare. */
+  /** Lists all runs, newest first, with their results. The user can find, compare, label and delete them. */
+  import { tick } from "svelte";
+  import { SvelteSet } from "svelte/reactivity";
   import { link } from "../routing/router.svelte";
   import { IS_SITE, lastTickOf, runRoute } from "../routing/routes";
   import { runTitle } from "../run/family";
@@ -8,14 +10,40 @@
   import { plural } from "../run/phrasing";
   import { scoreOf } from "../run/score";
   import { servedFiles } from "../run/servedFiles.svelte";
+  import Icon from "../ui/Icon.svelte";
   import type { RunInfo } from "../wire";
+  import RunDialog from "./RunDialog.svelte";
+  import { filterRuns, listRows, type RunRow } from "./runList";
 
-  /** `runs` is null while the list is loading. */
-  let { runs }: { runs: readonly RunInfo[] | null } = $props();
+  let {
+    runs,
+    error,
+    reload,
+  }: {
+    /** All runs, or null until they have been loaded. */
+    runs: readonly RunInfo[] | null;
+    /** Why the last loading of the runs has failed, or "". */
+    error: string;
+    reload: () => Promise<void>;
+  } = $props();
 
-  const MAX_SHOWN = 30;
-  const shown = $derived(runs?.slice(0, MAX_SHOWN) ?? []);
-  const grades = followFinalGrades(() => shown);
+  const FIRST_ROWS = 30;
+  const MORE_ROWS = 100;
+  let query = $state("");
+  let maxRows = $state(FIRST_ROWS);
+  const unfolded = new SvelteSet<string>();
+  let dialog = $state.raw<{ run: RunInfo; task: "label" | "delete" } | null>(null);
+  let heading: HTMLElement;
+  let list: HTMLElement | undefined = $state();
+
+  const isFiltered = $derived(query.trim() !== "");
+  const rows: readonly RunRow[] = $derived(
+    isFiltered
+      ? filterRuns(runs ?? [], query).map((run) => ({ run, isIndented: false }))
+      : listRows(runs ?? [], unfolded),
+  );
+  const shown = $derived(rows.slice(0, maxRows));
+  const grades = followFinalGrades(() => shown.map(({ run }) => run));
 
   /** The ids of up to two runs that are selected for comparison. */
   let selected: readonly string[] = $state.raw([]);
@@ -36,18 +64,53 @@
       ? created
       : date.toLocaleString("en-GB", { dateStyle: "medium", timeStyle: "short" });
   }
+
+  /** Focus the link of the row `index`, or of the last row, because the button that had the focus may be gone. */
+  async function focusRow(index: number) {
+    await tick();
+    const links = list?.querySelectorAll("a") ?? [];
+    (links[Math.min(index, links.length - 1)] ?? heading).focus();
+  }
+
+  function showMore() {
+    void focusRow(maxRows);
+    maxRows += MORE_ROWS;
+  }
+
+  function toggleFold({ family, count }: NonNullable<RunRow["fold"]>) {
+    // The other rows stay on the page, and so does the button.
+    if (unfolded.delete(family)) maxRows = Math.max(FIRST_ROWS, maxRows - count);
+    else {
+      unfolded.add(family);
+      maxRows += count;
+    }
+  }
+
+  async function afterChange() {
+    const { run, task } = dialog!;
+    const index = rows.findIndex((row) => row.run.id === run.id);
+    dialog = null;
+    if (task === "delete") selected = selected.filter((id) => id !== run.id);
+    await reload();
+    await focusRow(index);
+  }
 </script>
 
 <section aria-labelledby="recent">
   <div class="apart">
-    <h2 id="recent">Recent runs</h2>
+    <h2 id="recent" tabindex="-1" bind:this={heading}>Recent runs</h2>
     {#if selected.length === 2}
       <a {...link({ name: "compare", a: selected[0]!, b: selected[1]!, tick: null })}>Compare the two</a>
     {:else if shown.length > 1}
       <span class="quiet small">{selected.length ? "Select one more run" : "Select two runs"} to compare them</span>
     {/if}
   </div>
-  {#if runs === null}
+  {#if error}
+    <p class="notice bad" role="alert">
+      The runs could not be loaded. {error}
+      <button class="link" onclick={() => reload().then(() => focusRow(0))}>Try again</button>
+    </p>
+  {:else if runs === null}
     <p class="empty" aria-busy="true">Loading…</p>
   {:else if !runs.length}
     <p class="empty">
@@ -56,12 +119,25 @@
         : "here, even after the server restarts"}.
     </p>
   {:else}
-    <ul>
-      {#each shown as run (run.id)}
+    <div class="row filter">
+      <input
+        type="search"
+        aria-label="Find a run"
+        placeholder="Find a run by name, label or action"
+        bind:value={query}
+        oninput={() => (maxRows = FIRST_ROWS)}
+      />
+      <span class="quiet small" role="status">
+        {isFiltered ? `${rows.length} of ` : ""}{plural(runs.length, "run")}
+      </span>
+    </div>
+    {#if !rows.length}<p class="empty wrap">No run matches “{query.trim()}”.</p>{/if}
+    <ul bind:this={list} hidden={!rows.length}>
+      {#each shown as { run, isIndented, fold } (run.id)}
         {const grade = $derived(grades.get(run.id) ?? null)}
         {const outcome = $derived(grade?.verdict?.outcome)}
         {const score = $derived(scoreOf(grade))}
-        <li>
+        <li class={{ indented: isIndented }}>
           <input
             type="checkbox"
             aria-label="Compare {runTitle(run)}"
@@ -85,11 +161,44 @@
             <span class="quiet">{plural(run.peers, "peer")}, seed {run.seed}</span>
             <span class="quiet when">{started(run)}</span>
           </a>
+          <button
+            class="bare"
+            aria-label="Label {runTitle(run)}"
+            title="Label this run"
+            onclick={() => (dialog = { run, task: "label" })}
+          >
+            <Icon name="pencil" size={0.875} />
+          </button>
+          <button
+            class="bare"
+            aria-label="Delete {runTitle(run)}"
+            title="Delete this run"
+            onclick={() => (dialog = { run, task: "delete" })}
+          >
+            <Icon name="cross" size={0.875} />
+          </button>
+          {#if fold}
+            {const isOpen = $derived(unfolded.has(fold.family))}
+            <button class="link small fold" aria-expanded={isOpen} onclick={() => toggleFold(fold)}>
+              {isOpen ? "Hide" : "Show"}
+              {fold.count} older {fold.count === 1 ? "branch" : "branches"}
+            </button>
+          {/if}
         </li>
       {/each}
     </ul>
+    {#if rows.length > maxRows}<button class="more" onclick={showMore}>Show older runs</button>{/if}
   {/if}
 </section>
+
+{#if dialog}
+  <RunDialog
+    {...dialog}
+    details={[describeVariant(dialog.run), started(dialog.run)].filter(Boolean).join(" · ")}
+    onclose={() => (dialog = null)}
+    ondone={afterChange}
+  />
+{/if}
 
 <style>
   h2 {
@@ -101,12 +210,36 @@
   }
   li {
     display: grid;
-    grid-template-columns: auto minmax(0, 1fr);
-    gap: 0.5rem;
+    grid-template-columns: auto minmax(0, 1fr) auto auto;
+    gap: 0 0.25rem;
     align-items: center;
     border-bottom: 1px solid var(--line);
   }
-  input {
+  .filter,
+  .more,
+  .notice {
+    margin-top: 0.5rem;
+  }
+  .filter input {
+    flex: 0 1 20rem;
+    width: auto;
+    min-width: 0;
+  }
+  .indented .one-line {
+    padding-left: 1rem;
+  }
+  li .bare {
+    min-width: 2rem;
+    padding: 0.25rem;
+    color: var(--quiet);
+  }
+  .fold {
+    grid-column: 2 / -1;
+    justify-self: start;
+    min-height: 1.5rem;
+    margin: 0 0 0.25rem 1.25rem;
+  }
+  li input {
     width: auto;
     accent-color: var(--accent);
   }

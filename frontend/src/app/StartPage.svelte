@@ -24,6 +24,7 @@
 
   let scenarios = $state.raw<ScenarioInfo[] | null>(null);
   let runs = $state.raw<RunInfo[] | null>(null);
+  let runsError = $state("");
   let problem = $state.raw<Problem | null>(null);
 
   const servedNode = $derived(servedFiles.own);
@@ -34,14 +35,25 @@
     ) ?? null,
   );
 
-  async function load() {
+  async function loadScenarios() {
     problem = null;
     try {
-      await Promise.all([readScenarios().then((all) => (scenarios = all)), readRuns().then((all) => (runs = all))]);
+      scenarios = await readScenarios();
     } catch (error) {
       if (error instanceof ApiError) problem = error.problem;
     }
   }
+
+  async function loadRuns() {
+    try {
+      runs = await readRuns();
+      runsError = "";
+    } catch (error) {
+      if (error instanceof ApiError) runsError = error.message;
+    }
+  }
+
+  const load = () => Promise.all([loadScenarios(), loadRuns()]);
 
   onMount(() => {
     document.title = "Ringscope";
@@ -117,7 +129,7 @@
     <ScenarioList {scenarios} />
   {/if}
 
-  <RecentRuns {runs} />
+  <RecentRuns {runs} error={runsError} reload={loadRuns} />
   {#if IS_SITE}
     <NeedsServer what="Seeing other people's runs" />
   {:else}
