@@ -1,6 +1,7 @@
 /** The entry point of the dashboard that the server serves. */
 import "../ui/storage";
 import { mount } from "svelte";
+import "../ui/singleClicks";
 import "../ui/tokens.css";
 import "../ui/base.css";
 import { notebookCell } from "../run/notebookCell.svelte";

@@ -219,10 +219,11 @@
         {#if !draft && !moving}{@render children?.()}{/if}
       </div>
       <div class="go">
-        <button class="back" disabled={!index && !question} onclick={() => player.back()}>Back</button>
+        <button class="back" data-repeats disabled={!index && !question} onclick={() => player.back()}>Back</button>
         <button
           class={["next", { primary: !isOpenQuestion && !draft }]}
           disabled={!step || (isOver && draft !== null)}
+          data-repeats={!(question || isOver) || undefined}
           onclick={next}
         >
           {nextText}

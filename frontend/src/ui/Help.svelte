@@ -124,7 +124,7 @@
 {#if open}
   <Modal title="Keyboard and glossary" width="52rem" onclose={() => (open = false)}>
     <p>
-      <button class="small" aria-label="Theme: {colours.theme}. Change it" onclick={() => colours.next()}>
+      <button class="small" aria-label="Theme: {colours.theme}. Change it" data-repeats onclick={() => colours.next()}>
         <Icon name={ICONS[colours.theme]} /> Theme: {colours.theme}
       </button>
     </p>

@@ -6,7 +6,6 @@
    */
   import type { Run } from "../run/run.svelte";
   import type { Cure } from "../wire";
-  import { isRepeatedClick } from "./shortcuts";
 
   let { run, cures }: { run: Run; cures: readonly Cure[] } = $props();
   /** The `line` of the risky fix that waits for confirmation, or null. */
@@ -32,7 +31,7 @@
       class={["small", { primary: !cure.risk }]}
       title={cure.lines.map((line) => `AT ${run.cursor} ${line}`).join("\n")}
       aria-expanded={cure.risk ? cure === risky : undefined}
-      onclick={(event) => !isRepeatedClick(event) && choose(cure)}
+      onclick={() => choose(cure)}
     >
       {cure.title}
     </button>
@@ -40,7 +39,7 @@
   {#if risky}
     <div class="raised row confirmation">
       <p role="alert">{risky.risk}</p>
-      <button class="small" onclick={(event) => !isRepeatedClick(event) && apply(risky)}>Continue anyway</button>
+      <button class="small" onclick={() => apply(risky)}>Continue anyway</button>
       <button class="small" onclick={() => (lineToConfirm = null)}>Cancel</button>
     </div>
   {/if}

@@ -17,7 +17,6 @@
   import { fitSentences } from "./fitSentences";
   import HeadlineLink from "./HeadlineLink.svelte";
   import HeadlineSign from "./HeadlineSign.svelte";
-  import { isRepeatedClick } from "./shortcuts";
   import UndoFault from "./UndoFault.svelte";
 
   /** `verdict` is the result of the open exercise, or null. It takes priority over the run's own verdict. */
@@ -139,7 +138,7 @@
           class="primary"
           data-suggestion
           title="AT {run.cursor} {suggestion.line}"
-          onclick={(event) => !isRepeatedClick(event) && run.followSuggestion()}
+          onclick={() => run.followSuggestion()}
         >
           {suggestion.text}
         </button>

@@ -15,13 +15,8 @@ const NO_REPEAT = ["f", " ", ".", "b", "B"];
 const LONG_STEP_TICKS = 10;
 const FASTER = 1;
 const SLOWER = -1;
-/** The `detail` of a mouse event for the second click of a double click. */
-const SECOND_CLICK = 2;
 
 type Shortcuts = Record<string, () => void>;
-
-/** Whether a click is the second or a later click of a double or triple click. */
-export const isRepeatedClick = (event: MouseEvent): boolean => event.detail >= SECOND_CLICK;
 
 /** The button that was last clicked with the pointer. Space should play or pause the run, not press it again. */
 let clickedButton: Element | null = null;

@@ -121,10 +121,18 @@
           </option>{/if}
       </select>
       {#if !run.focus.table}
-        <button aria-label="Zoom out" title="Narrower bars" disabled={zoom < 0.1} onclick={() => (zoom /= 1.6)}>
+        <button
+          aria-label="Zoom out"
+          data-repeats
+          title="Narrower bars"
+          disabled={zoom < 0.1}
+          onclick={() => (zoom /= 1.6)}
+        >
           −
         </button>
-        <button aria-label="Zoom in" title="Wider bars" disabled={zoom > 4} onclick={() => (zoom *= 1.6)}>+</button>
+        <button aria-label="Zoom in" data-repeats title="Wider bars" disabled={zoom > 4} onclick={() => (zoom *= 1.6)}>
+          +
+        </button>
       {/if}
     </div>
     {#if verdict}

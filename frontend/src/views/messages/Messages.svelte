@@ -153,7 +153,7 @@
     {#if run.has.clients}{@render field("transaction", "Transaction")}{/if}
     {#if isNarrow(filter)}<button class="bare" onclick={() => choose({ ...ALL, show: filter.show })}>Clear</button>{/if}
     <span class="window">
-      <button aria-label="Earlier" title="Earlier (Shift ←)" onclick={() => panHalf(-1)}>←</button>
+      <button aria-label="Earlier" data-repeats title="Earlier (Shift ←)" onclick={() => panHalf(-1)}>←</button>
       <button
         class="ticks"
         title="Go to the cursor"
@@ -162,9 +162,9 @@
         <span class="visually-hidden">Ticks shown, go to the cursor:</span>
         {span ? `${Math.floor(span.first)} – ${Math.ceil(span.until) - 1}` : "…"}
       </button>
-      <button aria-label="Later" title="Later (Shift →)" onclick={() => panHalf(1)}>→</button>
-      <button aria-label="Zoom out" title="Zoom out (-)" onclick={() => zoom(1.6)}>−</button>
-      <button aria-label="Zoom in" title="Zoom in (+)" onclick={() => zoom(1 / 1.6)}>+</button>
+      <button aria-label="Later" data-repeats title="Later (Shift →)" onclick={() => panHalf(1)}>→</button>
+      <button aria-label="Zoom out" data-repeats title="Zoom out (-)" onclick={() => zoom(1.6)}>−</button>
+      <button aria-label="Zoom in" data-repeats title="Zoom in (+)" onclick={() => zoom(1 / 1.6)}>+</button>
     </span>
   </div>
   <div class="diagram" aria-busy={query.loading}>

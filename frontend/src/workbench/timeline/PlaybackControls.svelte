@@ -34,7 +34,13 @@
 </script>
 
 {#snippet button(icon: IconName, name: string, key: string, action: () => void, rare = false)}
-  <button class={["bare", { rare }]} aria-label={name} title="{name} ({key})" onclick={action}>
+  <button
+    class={["bare", { rare }]}
+    aria-label={name}
+    title="{name} ({key})"
+    data-repeats={icon !== "end" || undefined}
+    onclick={action}
+  >
     <Icon name={icon} />
   </button>
 {/snippet}
