@@ -263,4 +263,15 @@
       display: none;
     }
   }
+  @media (max-width: 520px) {
+    li a {
+      grid-template-columns: minmax(0, 1fr);
+    }
+    .indented a {
+      padding-left: 1.25rem;
+    }
+    .indented .one-line {
+      padding-left: 0;
+    }
+  }
 </style>
