@@ -65,7 +65,9 @@ def grade_term() -> Iterator[str]:
     no_program = {"notes.txt": "Sorry"}
 
     def grade(step, *words, **work):
-        result = course.grade(course.download(**work), "--skeleton=mp2", *words)
+        result = course.grade(
+            course.download(**work), "--skeleton=mp2", "--book=submissions-grades", *words
+        )
         yield f"# {step}: exit code {result.exit_code}, {len(result.warnings)} warnings"
         yield from without_wording(Path(result.book, "grades.csv").read_text("utf-8"))
         yield from Path(result.book, "canvas.csv").read_text("utf-8").splitlines()
