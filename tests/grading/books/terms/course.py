@@ -152,7 +152,7 @@ def make_book_old(release, book=Path("submissions-grades")):
     shutil.rmtree(state / "work")
     (state / "roster").unlink()
     index = (book / "index.html").read_text("utf-8")
-    index = re.sub(r"Warning: this (replaces .*? Canvas) that .*?:", r"This \1:", index)
+    index = index.replace("As you have decided, this replaces", "This replaces")
     # These releases named the counted run even if there was only one.
     count = re.search(r'(?m)^count = "(\w+)"', (book / "assignment.toml").read_text("utf-8"))
     index = index.replace(
@@ -166,7 +166,7 @@ def make_book_old(release, book=Path("submissions-grades")):
             path.unlink()
         return
     record = json.loads((state / "grading.json").read_bytes())
-    del record["memory"], record["baseline"], record["grading"]["digests"]
+    del record["memory"], record["grading"]["digests"]
     (state / "grading.json").write_text(json.dumps(record), "utf-8")
     options = (book / "assignment.toml").read_text("utf-8")
     (book / "assignment.toml").write_text(re.sub(r"(?m)^(roster|runs) = .*", "", options), "utf-8")

@@ -29,7 +29,9 @@ LATER = {"bob": 1, "cyd": 1}
 
 
 def grade_class(*words, name="submissions.zip", uploads=(), **students):
-    return grade(download(name, uploads, ann=PERFECT, **students), "--skeleton=mp2", *words)
+    """Add a download to the usual book, unless `words` name another one."""
+    name = download(name, uploads, ann=PERFECT, **students)
+    return grade(name, "--skeleton=mp2", "--book=submissions-grades", *words)
 
 
 @pytest.mark.parametrize("points", ["0", "excused", "dropped"])
@@ -39,7 +41,7 @@ def test_work_that_arrives_after_a_correction_stays_in_doubt(points, is_graded_b
     correct(f"cyd,,{points},No submission")
     if is_graded_between:
         assert grade_class(bob=WEAK).exit_code == 1
-    for words in ["--format=canvas"], [], [], ["--regrade"]:
+    for words in [], [], ["--regrade"]:
         result = grade_class(*words, bob=WEAK, cyd=PERFECT)
         assert result[:2] == (2, {"ann": "90", "bob": "10"})
         assert [*result.confirmations] == ["cyd"]
@@ -57,15 +59,14 @@ def test_work_that_arrives_after_a_correction_stays_in_doubt(points, is_graded_b
         ("bob,,5,Late\nbob,,5,Late", None),
     ],
 )
-@pytest.mark.parametrize("words", [[], ["--format=canvas"]])
-def test_one_edit_confirms_changes_or_deletes_the_correction(row, cell, words):
+def test_one_edit_confirms_changes_or_deletes_the_correction(row, cell):
     grade_class(bob=WEAK)
     correct("bob,,5,Late")
     grade_class(bob=WEAK)
-    confirmed = grade_class(*words, uploads=LATER, bob=PERFECT).confirmations["bob"]
+    confirmed = grade_class(uploads=LATER, bob=PERFECT).confirmations["bob"]
     correct(row.format(confirmed=confirmed, result=confirmed.split()[-1]))
-    for _ in range(2):
-        result = grade_class(*words, uploads=LATER, bob=PERFECT)
+    for words in ["--format=canvas"], [], []:
+        result = grade("submissions.zip", *words)
         assert (result.cells.get("bob"), bool(result.warnings)) == (cell, cell is None)
 
 
@@ -89,7 +90,7 @@ def test_confirmation_does_not_cover_the_next_resubmission():
 def test_same_sources_in_a_new_upload_change_nothing(files):
     grade_class(bob=WEAK)
     correct("bob,,70,Appeal")
-    result = grade_class("--book=submissions-grades", name="new.zip", uploads=LATER, bob=files)
+    result = grade_class(name="new.zip", uploads=LATER, bob=files)
     assert (result.cells["bob"], result.warnings) == ("70", [])
 
 
@@ -97,8 +98,8 @@ def test_correction_keeps_its_work_in_a_new_book():
     grade_class(bob=WEAK)
     correct("cyd,,0,No submission", "bob,,70,Appeal")
     table = "--corrections=submissions-grades/corrections.csv"
-    result = grade_class(table, name="submissions (1).zip", bob=WEAK, cyd=PERFECT)
-    assert result[:3] == (2, {"ann": "90", "bob": "70"}, "submissions (1)-grades")
+    result = grade_class(table, "--book=new", bob=WEAK, cyd=PERFECT)
+    assert result[:3] == (2, {"ann": "90", "bob": "70"}, "new")
 
 
 def test_points_for_an_unreadable_archive_do_not_cover_the_readable_one():
@@ -332,12 +333,6 @@ def test_advice_restores_a_deleted_row_that_a_backup_does_not():
     assert [str(table) in warning for warning in result.warnings] == [True]
     add_row(row)
     assert grade_class(bob=WEAK).cells["bob"] == "70"
-
-
-def test_newer_download_without_options_is_offered_the_book():
-    grade_class(bob=WEAK)
-    result = grade(download("submissions (1).zip", ann=PERFECT, bob=WEAK), roster=())
-    assert (result.exit_code, '--book "submissions-grades"' in result.stderr) == (2, True)
 
 
 def test_one_edit_confirms_a_correction_for_other_work_and_another_maximum():

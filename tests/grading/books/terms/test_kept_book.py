@@ -13,6 +13,7 @@ from tests.grading.books.terms.course import (
     export_roster,
     grade,
     make_book_old,
+    snapshot,
     solution,
 )
 from tests.grading.submissions.programs.conftest import NEEDS_MAKE
@@ -21,6 +22,7 @@ from tests.support.intake.forms import written, zipped
 
 pytestmark = [NEEDS_MAKE, pytest.mark.slow, pytest.mark.usefixtures("in_course")]
 BOOK = Path("submissions-grades")
+IN_BOOK = f"--book={BOOK}"
 WORK = BOOK / ".ringscope-book" / "work"
 PERFECT, WEAK = solution("mp2"), solution("mp2", 2)
 ALL = {"ann": "90", "bob": "10", "cyd": "90"}
@@ -35,17 +37,16 @@ def read_header():
     return (BOOK / "canvas.csv").read_text("utf-8").splitlines()[0].split(",")[3:]
 
 
-def test_staff_mp1_counts_until_its_line_is_deleted_and_then_the_warning_stays():
+def test_staff_mp1_counts_until_its_line_is_deleted_which_is_warned_of_once():
     written(Path("mp2"), {"MP1Node.cpp": "", "MP1Node.h": ""})
     name = download(ann=PERFECT, bob=PERFECT | BROKEN_MP1)
     assert grade(name, "--skeleton=mp2", "--staff-mp1=staff").cells["bob"] == "90"
-    for _ in range(2):
-        assert grade(name).cells["bob"] == "90"
+    assert grade(name).cells["bob"] == "90"
     delete_option("staff_mp1")
     first = grade(name)
     assert (first.cells["bob"], len(first.warnings)) == ("3", 1)
-    correct("ann,,80,Late")
-    assert grade(name).warnings == grade(name).warnings == first.warnings
+    assert "bob (102) from 90 to 3" in first.warnings[0]
+    assert grade(name).warnings == []
 
 
 def test_every_option_that_affects_points_is_stored():
@@ -104,60 +105,67 @@ def test_mailed_work_of_a_student_in_the_download_is_kept():
 def test_grading_one_student_keeps_the_others_and_their_pages():
     grade(download(ann=PERFECT, bob=WEAK), "--skeleton=mp2")
     written(Path("late"), PERFECT)
-    assert grade("late", "--student=cyd", f"--book={BOOK}", roster=()).cells == ALL
+    assert grade("late", "--student=cyd", IN_BOOK, roster=()).cells == ALL
     assert len([*(BOOK / "students").iterdir()]) == 3
 
 
-@pytest.mark.parametrize("was_graded", [False, True])
-def test_older_download_does_not_replace_newer_work_until_staff_delete_it(was_graded):
+def test_older_download_does_not_replace_newer_work_until_staff_withdraw_that():
     old = download("old.zip", ann=PERFECT, bob=PERFECT)
-    if was_graded:
-        grade(old, "--skeleton=mp2", f"--book={BOOK}")
-    new = download("new.zip", {"bob": 1}, ann=PERFECT, bob=WEAK, cyd=PERFECT)
-    assert grade(new, "--skeleton=mp2", f"--book={BOOK}").cells == ALL
-    for name in old, old, new, old:
-        assert grade(name, f"--book={BOOK}").cells == ALL
-    [path] = WORK.glob("cyd-*")
-    path.unlink()
-    assert grade(old, f"--book={BOOK}").cells == {"ann": "90", "bob": "10"}
-    shutil.rmtree(WORK)
-    assert grade(old, f"--book={BOOK}").cells == {"ann": "90", "bob": "90"}
+    grade(old, "--skeleton=mp2", IN_BOOK)
+    new = grade(download("new.zip", {"bob": 1}, ann=PERFECT, bob=WEAK, cyd=PERFECT), IN_BOOK)
+    assert "Hand-in 2 (new.zip) has the first work of cyd (103)" in new.stderr
+    assert "bob (102) from 90 to 10" in new.stderr
+    assert new.cells == grade(old, IN_BOOK).cells == grade(IN_BOOK).cells == ALL
+    withdrawn = grade(IN_BOOK, "--withdraw=2")
+    assert "bob (102) from 10 to 90" in withdrawn.stderr
+    assert withdrawn.cells == grade(IN_BOOK).cells == {"ann": "90", "bob": "90"}
+    assert len(list((BOOK / "students").iterdir())) == 2
+    before = snapshot(BOOK)
+    for numbers in ["--withdraw=4"], ["--withdraw=1", "--withdraw=3"]:
+        assert grade(IN_BOOK, *numbers)[:2] == (2, None)
+    assert snapshot(BOOK) == before
 
 
-def test_archive_without_an_order_is_older_if_the_book_has_replaced_its_work():
-    def grade_archive(bob):
-        files = {f"ann/{name}": text for name, text in PERFECT.items()}
-        files |= {f"bob/{name}": text for name, text in bob.items()}
-        Path("class.zip").write_bytes(zipped(files))
-        return grade("class.zip", "--skeleton=mp2").cells["bob"]
+@pytest.mark.parametrize("name", ["class.zip", "class"])
+def test_return_to_an_earlier_version_is_in_doubt_until_staff_decide(name):
+    def hand_in(bob):
+        files = {f"ann/{path}": text for path, text in PERFECT.items()}
+        files |= {f"bob/{path}": text for path, text in bob.items()}
+        written(Path(), {"class.zip": zipped(files)})
+        written(Path("class"), files)
+        return grade(name, "--skeleton=mp2", IN_BOOK)
 
-    assert [*map(grade_archive, (PERFECT, WEAK, PERFECT, PERFECT))] == ["90", "10", "10", "10"]
+    assert [hand_in(work).cells["bob"] for work in (PERFECT, WEAK)] == ["90", "10"]
+    for _ in range(2):
+        assert hand_in(PERFECT)[:2] == (2, {"ann": "90"})
+    shutil.copytree(BOOK, "copy")
+    assert grade("--book=copy", "--withdraw=3")[:2] == (1, {"ann": "90", "bob": "10"})
+    correct("bob,,90,He has returned to the first version")
+    assert grade(IN_BOOK)[:2] == (0, {"ann": "90", "bob": "90"})
 
 
-def test_folder_that_staff_edit_counts_as_it_is_now():
-    written(Path("class/ann"), PERFECT)
-    for files, cell in (WEAK, "10"), (PERFECT, "90"), (WEAK, "10"):
-        written(Path("class/bob"), files)
-        assert grade("class", "--skeleton=mp2").cells["bob"] == cell
+def test_best_attempt_may_be_in_an_earlier_hand_in():
+    grade(download(ann=WEAK, bob=PERFECT), "--skeleton=mp2")
+    later = download(uploads={"ann": 1, "bob": 1}, ann=PERFECT, bob=WEAK)
+    assert grade(later, IN_BOOK, "--attempt=best").cells == {"ann": "90", "bob": "90"}
 
 
-@pytest.mark.parametrize("roster", [(), ("--roster", "roster.csv")])
-def test_renamed_folder_leaves_no_second_student(roster):
+def test_folder_that_is_renamed_for_the_roster_leaves_no_second_student():
     written(Path("class/ann"), PERFECT)
     written(Path("class/bbo"), WEAK)
-    grade("class", "--skeleton=mp2", roster=roster)
+    assert grade("class", "--skeleton=mp2", IN_BOOK).exit_code == 2
     Path("class/bbo").rename("class/bob")
-    assert grade("class", roster=roster).exit_code == 1
-    assert len([*Path("class-grades/students").iterdir()]) == 2
+    assert grade("class", IN_BOOK)[:2] == (1, {"ann": "90", "bob": "10"})
+    assert len([*(BOOK / "students").iterdir()]) == 2
 
 
-def test_damaged_copy_in_the_book_is_a_warning_until_the_work_is_passed_again():
+def test_damaged_copy_in_the_book_is_a_doubt_until_the_work_is_passed_again():
     written(Path("mailed/cyd"), PERFECT)
     name = download(ann=PERFECT, bob=WEAK)
     grade(name, "mailed", "--skeleton=mp2")
-    for path in WORK.iterdir():
+    for path in WORK.glob("*.zip"):
         path.write_bytes(path.read_bytes()[:100])
-    assert len(grade(name).warnings) == len(grade(name).warnings) == 1
+    assert grade(name)[:2] == grade(IN_BOOK)[:2] == (2, {"ann": "90", "bob": "10"})
     grade(name, "mailed")
     assert grade(name).cells == ALL
 
@@ -167,7 +175,7 @@ def test_older_book_keeps_its_edition_and_its_counted_run(release):
     name = download(ann=PERFECT, bob=WEAK)
     first = grade(name, "--skeleton=mp2", "--edition=2014", "--count=worst")
     make_book_old(release)
-    result = grade(name, "--skeleton=mp2")
+    result = grade(name, "--skeleton=mp2", IN_BOOK)
     assert (result.cells, result.warnings) == (first.cells, [])
     options = (BOOK / "assignment.toml").read_text("utf-8").splitlines()
     assert {'edition = "2014"', 'count = "worst"'} <= {*options}
@@ -198,25 +206,10 @@ def test_notes_do_not_grow_with_the_number_of_corrections_and_resubmissions():
     first = grade(download(ann=WEAK, bob=WEAK, cyd=WEAK), "--skeleton=mp2")
     correct("cyd,,70,Appeal", "dan,,0,No submission")
     export_roster(ann="10", bob="10", cyd="10")
-    later = grade(download(uploads={"ann": 1, "bob": 1}, ann=PERFECT, bob=PERFECT, cyd=WEAK))
+    name = download(uploads={"ann": 1, "bob": 1}, ann=PERFECT, bob=PERFECT, cyd=WEAK)
+    later = grade(name, IN_BOOK)
     assert later.cells == {"ann": "90", "bob": "90", "cyd": "70", "dan": "0"}
     assert count_lines(later) <= count_lines(first)
-
-
-def test_warning_stays_while_staff_settle_the_doubt_of_another_student():
-    grade(download(ann=PERFECT, bob=WEAK), "--skeleton=mp2")
-    correct("bob,,70,Appeal")
-    name = download(uploads={"ann": 1, "bob": 1}, ann=WEAK, bob=PERFECT)
-    [_, fallen] = grade(name).warnings
-    correct()
-    assert grade(name).warnings == [fallen]
-
-
-def test_better_points_in_a_new_book_are_a_warning_because_the_download_may_be_wrong():
-    grade(download(ann=PERFECT, bob=WEAK), "--skeleton=mp2")
-    other = download("submissions (1).zip", {"bob": 1}, ann=PERFECT, bob=PERFECT)
-    assert len(grade(other, "--skeleton=mp2").warnings) == 1
-    assert grade(other, f"--book={BOOK}").warnings == []
 
 
 def test_late_and_missing_work_is_named_until_it_has_a_correction():

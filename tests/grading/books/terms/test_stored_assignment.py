@@ -17,15 +17,15 @@ from tests.grading.books.terms.course import (
     read_cells,
     snapshot,
     solution,
-    starter,
 )
 from tests.grading.submissions.programs.conftest import NEEDS_MAKE
-from tests.support.intake.forms import golden, written, zipped
+from tests.support.intake.forms import golden, zipped
 
 from ringscope.cli import main
 
 pytestmark = [NEEDS_MAKE, pytest.mark.slow, pytest.mark.usefixtures("in_course")]
 BOOK = Path("submissions-grades")
+IN_BOOK = f"--book={BOOK}"
 MP1, PERFECT, WEAK = solution("mp1"), solution("mp2"), solution("mp2", 2)
 
 
@@ -51,7 +51,7 @@ def test_next_assignment_gets_its_own_book_without_the_corrections(is_old):
     correct("ann,,40,Late", "bob,,excused,Ill")
     before = snapshot(BOOK)
     assert grade_mp2()[1:3] == ({"ann": "90", "bob": "10"}, "submissions-mp2-grades")
-    assert grade_mp2(f"--book={BOOK}")[:2] == (2, None)
+    assert grade_mp2(IN_BOOK)[:2] == (2, None)
     assert snapshot(BOOK) == before
     assert grade_mp1()[1:3] == ({"ann": "40", "bob": "EX"}, BOOK.name)
 
@@ -60,38 +60,19 @@ def test_next_assignment_gets_its_own_book_without_the_corrections(is_old):
 def test_next_download_with_the_old_options_does_not_overwrite_the_book(files):
     grade_mp1()
     before, command = snapshot(BOOK), (download(ann=files, bob=files), "--skeleton=mp1")
-    for more in (), [f"--book={BOOK}"], ["--format=canvas"]:
+    for more in (), [IN_BOOK], ["--format=canvas"]:
         assert grade(*command, *more)[:2] == (2, None)
     assert snapshot(BOOK) == before
-    assert grade(*command, "--regrade").book == grade(*command).book == BOOK.name
+    assert grade(*command, IN_BOOK, "--regrade").book == grade(*command).book == BOOK.name
 
 
-@pytest.mark.parametrize("is_old", [False, True])
-def test_points_that_differ_from_the_book_are_reported(is_old):
-    def list_changes(result):
-        return re.findall(r"\((\d+)\) from (\d+) to (\d+) in MP2", result.stderr)
-
+@pytest.mark.parametrize("release", ["0.12", "0.13", None])
+def test_points_that_differ_from_the_book_are_reported(release):
     grade(download(ann=PERFECT, bob=PERFECT), "--skeleton=mp2")
-    if is_old:
-        forget_assignment()
-    results = grade_mp2("--format=canvas"), grade_mp2(name="older.zip"), grade_mp2(), grade_mp2()
-    for result in results:
-        assert list_changes(result) == [("102", "90", "10")]
-    correct("bob,,10,Checked")
-    assert list_changes(grade_mp2()) == []
-
-
-@pytest.mark.parametrize(
-    ("row", "is_reported"),
-    [("ann,,40,Late", True), ("ann,mp2,40,Late", False), ("ann,,40,Appeal", False)],
-)
-def test_correction_that_is_copied_from_the_other_book_is_reported(row, is_reported):
-    grade_mp1()
-    correct("ann,,40,Late")
-    grade_mp1()
-    correct(row, table=(table := f"{grade_mp2().book}/corrections.csv"))
-    result = grade_mp2()
-    assert (result.cells["ann"], table in result.stderr) == ("40", is_reported)
+    if release:
+        make_book_old(release)
+    notes = grade_mp2(IN_BOOK).stderr
+    assert re.findall(r"\((\d+)\) from (\d+) to (\d+) in MP2", notes) == [("102", "90", "10")]
 
 
 def test_sections_with_one_roster_keep_their_own_corrections():
@@ -100,7 +81,7 @@ def test_sections_with_one_roster_keep_their_own_corrections():
         correct(f"{student},,70,Appeal", table=f"{section}-grades/corrections.csv")
     assert [grade(name).cells for name in ("a.zip", "b.zip")] == [{"ann": "70"}, {"bob": "70"}]
     assert grade("a.zip", "b.zip")[:2] == (2, None)
-    both = grade("a.zip", "b.zip", "--corrections=b-grades/corrections.csv")
+    both = grade("b.zip", "--book=a-grades", "--corrections=b-grades/corrections.csv")
     assert both.cells == {"ann": "70", "bob": "70"}
 
 
@@ -108,23 +89,9 @@ def test_damaged_download_leaves_the_book_unchanged():
     grade_mp2()
     before, archive = snapshot(BOOK), Path("submissions.zip")
     archive.write_bytes(archive.read_bytes()[:200])
-    assert grade(archive.name)[:2] == grade(archive.name, "--regrade")[:2] == (2, None)
+    for words in [], [IN_BOOK], [IN_BOOK, "--regrade"]:
+        assert grade(archive.name, *words)[:2] == (2, None)
     assert snapshot(BOOK) == before
-
-
-def test_book_inside_the_graded_folder_is_found():
-    for student in "ann", "bob":
-        written(Path("class", student), WEAK)
-    grade("class", "--skeleton=mp2", "--book=class/grades")
-    correct("ann,,70,Appeal", table="class/grades/corrections.csv")
-    assert grade("class", "--skeleton=mp2", "--format=canvas")[:2] == (2, None)
-    assert grade("class", "--book=class/grades").cells == {"ann": "70", "bob": "10"}
-
-
-def test_another_class_gets_its_own_book():
-    grade(download(ann=PERFECT, bob=WEAK), "--skeleton=mp2", roster=())
-    result = grade(download(cyd=PERFECT, dan=WEAK), "--skeleton=mp2", roster=())
-    assert result.book == "submissions-mp2-grades"
 
 
 def test_own_table_of_corrections_does_not_reach_the_next_assignment():
@@ -134,12 +101,6 @@ def test_own_table_of_corrections_does_not_reach_the_next_assignment():
     assert grade_mp2("--corrections=fixes.csv")[:2] == (2, {"ann": "90", "bob": "10"})
 
 
-def test_correction_in_the_book_of_the_other_assignment_stops_the_command():
-    grade_mp1()
-    correct("bob,mp2,70,Appeal")
-    assert grade_mp2()[:2] == (2, None)
-
-
 def test_export_applies_the_books_corrections_and_changes_only_its_hidden_record():
     grade_mp2()
     correct("bob,mp2,70,Appeal")
@@ -147,16 +108,6 @@ def test_export_applies_the_books_corrections_and_changes_only_its_hidden_record
     assert grade("submissions.zip", "--format=canvas").cells == {"ann": "90", "bob": "70"}
     changed = [path.name for path, content in snapshot(BOOK).items() if before.get(path) != content]
     assert changed == ["grading.json"]
-
-
-def test_download_with_a_new_name_stops_until_staff_choose_the_book():
-    grade_mp2()
-    correct("bob,mp2,70,Appeal")
-    name = "submissions (1).zip"
-    assert grade_mp2(name=name)[:2] == (2, None)
-    assert grade_mp2(f"--book={BOOK}", name=name).cells["bob"] == "70"
-    apart = grade_mp2("--book=apart", name=name)
-    assert (apart.cells["bob"], BOOK.name in apart.stderr) == ("10", True)
 
 
 @pytest.mark.parametrize("is_old", [False, True])
@@ -186,16 +137,10 @@ def test_stored_options_apply_until_staff_delete_them():
     assert grade("submissions.zip").cells["ann"] == "90"
 
 
-def test_new_book_warns_of_the_options_that_the_earlier_book_has():
-    grade_mp2("--tests=mp2.toml")
-    assert "--tests" in grade_mp2(name="again.zip").stderr
-
-
 def test_corrections_without_a_book_keep_their_assignment_and_maximum():
     correct("ann,,40,Late", table="fixes.csv")
     export = "--format=canvas", "--corrections=fixes.csv"
     assert grade_mp1(*export).cells["ann"] == "40"
-    assert "ann (40)" in grade_mp1("--format=canvas").stderr
     assert grade_mp1(*export, "--tests=mp1.toml")[:2] == (2, {"bob": "67.5"})
     assert grade_mp2(*export)[:2] == (2, {"ann": "90", "bob": "10"})
 
@@ -207,7 +152,6 @@ def test_grade_log_remembers_the_corrections_of_each_assignment():
 
     correct("ann,,40,Late", table="fixes.csv")
     assert read_cells(grade_logs("mp1", "--corrections=fixes.csv").stdout) == {"ann": "40"}
-    assert "ann (40)" in grade_logs("mp1").stderr
     result = grade_logs("mp2", "--corrections=fixes.csv")
     assert (result.exit_code, read_cells(result.stdout)) == (2, {"ann": "90"})
 
@@ -226,7 +170,7 @@ def test_older_book_warns_of_a_changed_maximum_and_of_students_who_are_left_out(
     forget_assignment()
     assert "from 120 to 90" in grade_mp2().stderr
     make_book_old("0.13")
-    assert "leaves out 2 students" in grade(download(cyd=PERFECT)).stderr
+    assert "2 students of the last grading" in grade(download(cyd=PERFECT), IN_BOOK).stderr
 
 
 @pytest.mark.parametrize("file", ["report.pdf", "MP2Node.h", "MP2Node.cpp"])
@@ -250,14 +194,6 @@ def test_logs_with_swapped_names_are_a_doubt():
     assert (read_cells(result.stdout), result.exit_code) == ({"bob": "43"}, 2)
 
 
-def test_command_in_another_folder_finds_the_book_of_the_download(monkeypatch):
-    grade_mp2("--book=far/away/mp2")
-    correct("bob,,70,Appeal", table="far/away/mp2/corrections.csv")
-    monkeypatch.chdir("mp1")
-    result = grade("../submissions.zip", "--skeleton=../mp2", "--format=canvas", roster=())
-    assert (*result[:2], "far/away/mp2" in result.stderr) == (2, None, True)
-
-
 def test_old_book_warns_of_the_corrections_that_came_from_another_table():
     correct("bob,,70,Appeal", table="fixes.csv")
     grade_mp2("--corrections=fixes.csv")
@@ -276,12 +212,6 @@ def test_class_reports_begin_with_the_assignment():
     for _ in range(2):  # Ringscope must recognise its own report to replace it.
         assert grade_mp2("--format=markdown", "--out=report.md").exit_code == 1
     assert Path("report.md").read_text("utf-8").splitlines()[2].startswith("Assignment: MP2")
-
-
-@pytest.mark.parametrize("options", [(), ("--skeleton=mp2",)])
-def test_book_of_one_student_warns_only_without_a_skeleton(options):
-    grade(download(ann=starter("mp2") | PERFECT), *options)
-    assert ("control the driver" in (BOOK / "index.html").read_text("utf-8")) == (not options)
 
 
 def test_book_lists_every_file():
