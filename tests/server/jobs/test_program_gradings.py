@@ -165,12 +165,12 @@ def test_grades_of_programs_logs_and_corrections_are_merged_into_one_table(
     roster = {"grades.csv": table}
     sent = form(file=files, roster=roster, corrections={"c.csv": "id,points,reason\n102,30,oral"})
     done = client.post(f"/api/grade-program?wait={PATIENCE}&column=Store&logs=true", data=sent).json
-    assert [(change["before"], change["after"]) for change in done["exports"][0]["changes"]] == [
-        ("12", "40")
-    ]
+    [withheld] = done["exports"][0]["kept"]
+    assert (withheld["before"], withheld["after"]) == ("12", "40")
     table = f"/api/grade-program/{done['job']}/canvas.csv"
-    assert client.get(table).text.splitlines()[1:] == ["Bob,102,A,30", "Cy,103,A,40"]
-    client.post(f"/api/grade-log/{done['job']}/choices", json={"columns": ["7"]})
+    assert client.get(table).text.splitlines()[1:] == ["Bob,102,A,30"]
+    choices = {"columns": ["7"], "replaces_grades": True}
+    client.post(f"/api/grade-log/{done['job']}/choices", json=choices)
     assert client.get(table).text.splitlines()[1:] == ["Bob,102,A,0", "Cy,103,A,40"]
 
 
@@ -189,7 +189,7 @@ def test_staff_choose_the_column_and_correct_a_class_of_logs(client: FlaskClient
     choices = {"columns": ["mp2=Key-Value Store"], "corrections": [correction]}
     assert client.post(f"{address}/choices", json=choices).json["problems"] == []
     assert client.get(f"{address}/canvas.csv").text.splitlines() == [
-        "Student,ID,Section,Key-Value Store (8)", "Bob,102,A,77", "Cy,103,A,EX",
+        "Student,ID,Section,Key-Value Store (8)", "Bob,102,A,77",
     ]  # fmt: skip
     own = client.get(page)
     assert (own.json["sets"][0]["official"]["total"], "on appeal" in own.text) == (77, True)
