@@ -22,7 +22,7 @@ from ringscope.events import NodeFailed
 from ringscope.peers.cpp import wire
 from ringscope.peers.cpp.cache import recall, remember
 from ringscope.peers.cpp.code import CppCode
-from ringscope.peers.cpp.lines import CodeLocation
+from ringscope.peers.cpp.location import CodeLocation
 from ringscope.peers.cpp.messages import CppMessage, named_parts
 from ringscope.peers.cpp.process import Launch
 from ringscope.peers.cpp.reply import CppCall
@@ -321,7 +321,7 @@ def _run_valgrind(scenario: Scenario, launch: Launch, until: int) -> list[_Valgr
             # Valgrind knows no ticks, but the size of its log shows when it wrote each report.
             _collect_records(
                 scenario,
-                launch._replace(tool=tool),
+                launch._replace(tool=tool, tool_log=log),
                 until,
                 lambda: tick_offsets.append(log.stat().st_size),
             )

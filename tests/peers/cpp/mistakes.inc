@@ -26,7 +26,7 @@ void MP2Node::clientRead(string key) {
   if (key == "large") send(member->addr, 1, READ, key, string(4000, 'x'));
   if (key == "print") printf("one "), cerr << "line\n", fprintf(stderr, "and a half");
   if (key == "address") cout << this << endl;
-  if (key == "process") g_transID = getpid();
+  if (key == "process") fread(&g_transID, 3, 1, fopen("/dev/urandom", "r"));
   if (key == "garbage" || key == "replica") {
     int *unset = (int *)malloc(400000), id = REPAIR;  // fresh pages, which are zero unless scrambled
     if (key == "garbage" && unset[900] == 0) id = 1001;

@@ -60,9 +60,7 @@ def test_a_build_leaves_the_folder_alone_and_compiles_only_what_changed(tmp_path
         lambda words, **more: commands.append(words) or start(words, **more),
     )
     node_code(folder).prepare()
-    assert [command[command.index("-c") + 1] for command in commands if "-c" in command] == [
-        "MP1Node.cpp"
-    ]
+    assert [command[-3] for command in commands if command[-4] == "-c"] == ["MP1Node.cpp"]
     assert sorted(folder.iterdir()) == before
 
 

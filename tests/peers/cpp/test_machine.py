@@ -2,12 +2,12 @@
 
 import os
 import shutil
-import signal
 import subprocess
 import sys
 import tempfile
 from pathlib import Path
 
+import psutil
 import pytest
 from tests.peers.cpp.conftest import SOLUTION, edited, events_of, scenario_of
 
@@ -111,6 +111,8 @@ def test_folder_of_a_killed_build_is_removed_by_the_next_build(tmp_path: Path, m
 def test_a_kill_from_outside_is_no_crash_of_the_code() -> None:
     cluster = RunInputs.of(scenario_of(SOLUTION)).cluster()
     cluster.step()
-    os.kill(cluster.hosting._process._processes[0].pid, signal.SIGKILL)
+    started = psutil.Process(cluster.hosting._process._processes[0].pid)
+    *_, program = started, *started.children(recursive=True)  # It may be in a sandbox.
+    program.kill()
     with pytest.raises(ScenarioError, match="code is not the cause: it was killed from outside"):
         cluster.step()

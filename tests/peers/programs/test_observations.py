@@ -11,6 +11,7 @@ from click.testing import CliRunner
 import ringscope as rs
 from ringscope.cli import main
 from ringscope.peers.programs import machine
+from ringscope.support.system.isolation import has_bubblewrap
 
 UDP = "socket.socket(type=socket.SOCK_DGRAM)"
 
@@ -273,3 +274,16 @@ def test_a_program_version_covers_its_files_but_not_ringscope_output(write, run_
     (tmp_path / "app" / "data.txt").write_text("x" * 200_000)
     with pytest.raises(rs.ScenarioError, match="too large to be copied"):
         rs.load(file)
+
+
+def test_a_program_cannot_reach_the_files_of_the_user(write, run_program, tmp_path):
+    if not has_bubblewrap():
+        pytest.skip("bubblewrap is not installed, or not allowed to work here")
+    (tmp_path / "secret").touch()
+    program = f"""
+        import ctypes
+        ctypes.CDLL(None).creat({bytes(tmp_path / "by-c")!r}, 0o600)
+        print(os.path.exists({str(tmp_path / "secret")!r})); input()
+    """
+    assert run_program(write(program)).printed == ["False"]
+    assert not (tmp_path / "by-c").exists()

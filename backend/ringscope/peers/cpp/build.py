@@ -24,6 +24,7 @@ from ringscope.peers.cpp.compiler_warnings import find_warnings
 from ringscope.peers.cpp.folder import included
 from ringscope.peers.cpp.jobs import CompilerError, Job, run_jobs
 from ringscope.peers.cpp.makefile import COURSE_STANDARD, make_flags
+from ringscope.peers.cpp.sandbox import check_compiler_in_sandbox
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.support.scratch import ScratchFolder, spare_root
 from ringscope.support.system import TOOLCHAIN
@@ -74,6 +75,7 @@ def build(name: str, sources: NodeSources, home: Path | None = None) -> Built:
             return _Build(compiler, sources, root, precompiles=home is None, home=home).result()
         return _Build(compiler, sources, spare_root(), precompiles=False, home=home).result()
     except CompilerError as error:
+        check_compiler_in_sandbox(compiler)
         failure = build_error(name, str(error), sources)
         failure._may_be_prelude = bool(_NAMES_PRELUDE.search(str(error)))
         raise failure from None

@@ -15,7 +15,8 @@ from ringscope.peers.cpp.build import Built, build
 from ringscope.peers.cpp.compiler_errors import BuildError, refuse
 from ringscope.peers.cpp.compiler_warnings import find_missing_return
 from ringscope.peers.cpp.layouts import Layout, message_layouts
-from ringscope.peers.cpp.lines import CodeLocation, Lines
+from ringscope.peers.cpp.lines import Lines
+from ringscope.peers.cpp.location import CodeLocation
 from ringscope.peers.cpp.process import ask
 from ringscope.peers.cpp.review import Review, compiles_without_prelude, review
 from ringscope.peers.cpp.text import enums, without_comments

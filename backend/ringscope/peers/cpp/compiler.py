@@ -112,7 +112,8 @@ def tool_environment(temporary: Path | None = None) -> dict[str, str]:
 
     If `temporary` is given, the tool writes its temporary files into that folder.
     """
-    environment = {**os.environ, "LC_ALL": "C"}
+    # Some systems make `g++` a link to ccache, which cannot reach its cache from the sandbox.
+    environment = {**os.environ, "LC_ALL": "C", "CCACHE_DISABLE": "1"}
     if temporary:
         environment["TMPDIR"] = str(temporary)
     return environment

@@ -22,6 +22,8 @@ _TWICE = lazy_pattern(r"^(.*)(?:multiple definition of [`']|duplicate symbol:? '
 _REPLACED_CLASS = lazy_pattern(r"(Application|EmulNet|Log)::")
 #: Matches the g++ and clang errors for a function that the driver defines but `Log.h` lacks.
 _OTHER_LOG = lazy_pattern(r"matches 'void Log::(log\w+)|definition of '(log\w+)' does not match")
+#: Matches the g++ and clang errors for a header that is missing, and is outside the folder.
+_OUTSIDE_HEADER = lazy_pattern(r"'?(?:\.\.)?/.*(?:: No such file|' file not found)")
 #: Suggested fixes that the compiler does not give itself, by the start of the error message.
 _SUGGESTED_FIXES = dict.fromkeys(
     ("assigning to an array from an initializer list", "array type '"),
@@ -96,6 +98,8 @@ def _advice(message: str, notes: str) -> str:
     for beginning, fix in _SUGGESTED_FIXES.items():
         if message.startswith(beginning):
             advice += fix
+    if _OUTSIDE_HEADER.match(message):
+        advice += "; Ringscope builds only with the files in your folder, so include a copy there"
     return advice
 
 

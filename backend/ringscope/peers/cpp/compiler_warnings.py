@@ -5,7 +5,7 @@ from collections.abc import Iterable, Mapping, Sequence
 from posixpath import basename
 
 from ringscope.peers.cpp.compiler_errors import Diagnostic
-from ringscope.peers.cpp.lines import CodeLocation
+from ringscope.peers.cpp.location import CodeLocation
 from ringscope.peers.cpp.text import is_student_file, methods, without_comments
 
 #: Each row has the compiler family ("" for all), the first major version that supports the flags,

@@ -11,13 +11,18 @@ from typing import NamedTuple
 from ringscope.peers.cpp.cache import draft_of, keep, read_note
 from ringscope.peers.cpp.compiler import tool_environment
 from ringscope.peers.cpp.machine import fault_of_machine
+from ringscope.peers.cpp.sandbox import cpp_isolation
 
 #: How long to wait for one command, in seconds.
 MAX_SECONDS = 120
 
 
 class Job(NamedTuple):
-    """A command that produces the file `made`. `run_jobs` adds the `-o` option to it."""
+    """A command that produces the file `made`. `run_jobs` adds the `-o` option to it.
+
+    In the sandbox, it can change only the folder of `made`. It can read its working folder, and the
+    folder of each word of `command` that is a `Path`.
+    """
 
     made: Path
     command: Sequence[str | Path]
@@ -48,13 +53,14 @@ def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
                 running.append((job, draft, _start(job, draft, folder)))
             job, draft, process = running[0]
             printed = outputs[job.made] = _output_of(process)
-            if not process.returncode:
+            code = cpp_isolation().exit_code(process.returncode, printed)
+            if not code:
                 draft.touch()  # A syntax check writes no output file.
                 keep(draft, job.made, printed)
-            elif why := fault_of_machine(process.returncode, printed):
+            elif why := fault_of_machine(code, printed):
                 raise OSError(why)
             else:
-                errors += printed or f"the compiler ended with code {process.returncode}\n"
+                errors += printed or f"the compiler ended with code {code}\n"
             draft.unlink(missing_ok=True)
             running.popleft()
     finally:
@@ -69,8 +75,9 @@ def run_jobs(jobs: Sequence[Job], folder: Path) -> str:
 
 
 def _start(job: Job, draft: Path, folder: Path) -> "subprocess.Popen[bytes]":
+    inputs = [word.parent for word in job.command if isinstance(word, Path)]
     return subprocess.Popen(
-        [*job.command, "-o", draft],
+        cpp_isolation().wrap([*job.command, "-o", draft], folder, inputs, [draft.parent]),
         cwd=folder,
         env=tool_environment(folder),
         stdin=subprocess.DEVNULL,

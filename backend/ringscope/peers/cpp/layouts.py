@@ -8,7 +8,6 @@ unique match, at most the header that all messages share is decoded.
 import re
 import shutil
 import struct
-import subprocess
 from collections.abc import Collection, Iterator, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field
@@ -23,6 +22,7 @@ from ringscope.peers.cpp.build import DRIVER, include_flags, variable_flags
 from ringscope.peers.cpp.compiler import find_compiler, tool_environment
 from ringscope.peers.cpp.folder import included
 from ringscope.peers.cpp.jobs import CompilerError, Job, run_jobs
+from ringscope.peers.cpp.sandbox import cpp_isolation
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.support.scratch import ScratchFolder
 
@@ -86,11 +86,13 @@ def message_layouts(
     if known := cache.recall(*inputs):
         return _decode_layouts(known)
     words = [*flags, *variable_flags(compiler), "-fno-eliminate-unused-debug-types"]
-    words += [*include_flags(sources), "-include", str(DRIVER / "prelude.h"), *compiler.flags]
+    words += [*include_flags(sources), *compiler.flags]
+    prelude = DRIVER / "prelude.h"
+    command: list[str | Path] = [*compiler.command, "-include", prelude, *words, "-c", unit]
     with suppress(OSError, CompilerError), ScratchFolder() as folder:
         sources.write(folder)
         made = folder / "types.o"
-        run_jobs([Job(made, [*compiler.command, *words, "-c", unit])], folder)
+        run_jobs([Job(made, command)], folder)
         if found := _layouts_in(made, kinds):
             cache.remember(msgspec.json.encode(found).decode(), *inputs)
         return found
@@ -260,9 +262,6 @@ def _entries(compiled: Path) -> dict[int, _Entry]:
 def _dump(compiled: Path) -> str:
     command = ["readelf", "--debug-dump=info"] if shutil.which("readelf") else ["dwarfdump"]
     with suppress(OSError):
-        ran = subprocess.run(
-            [*command, compiled], capture_output=True, stdin=subprocess.DEVNULL, check=False,
-            env=tool_environment(),
-        )  # fmt: skip
+        ran = cpp_isolation().run([*command, compiled], compiled.parent, tool_environment())
         return ran.stdout.decode(errors="replace")
     return ""

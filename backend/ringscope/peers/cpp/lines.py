@@ -1,15 +1,16 @@
 """Map the addresses in a C++ call stack to lines of the student's code."""
 
 import re
-import subprocess
 from array import array
 from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from itertools import takewhile
 from pathlib import Path
 from posixpath import basename
-from typing import NamedTuple
 
+from ringscope.peers.cpp.compiler import tool_environment
+from ringscope.peers.cpp.location import CodeLocation
+from ringscope.peers.cpp.sandbox import cpp_isolation
 from ringscope.peers.cpp.text import is_student_file, loop_around, without_comments
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.support.private_code import quote_code
@@ -24,17 +25,6 @@ _ADVANCES = re.compile(r"std::[\w:]*[iI]terator\w*<.*>::operator(\+\+|--)\(.*")
 _QUOTED = 160
 #: The error of a crash for which `Lines.is_advancing_iterator` is true.
 ADVANCES_INVALID_ITERATOR = "advances an invalid iterator"
-
-
-class CodeLocation(NamedTuple):
-    """A location in the student's code. `function` is the name without its class."""
-
-    file: str
-    line: int
-    function: str
-
-    def __str__(self) -> str:
-        return f"{self.file}:{self.line}"
 
 
 class Lines:
@@ -151,14 +141,16 @@ def _symbols(program: Path, addresses: Sequence[int]) -> Iterator[tuple[str, str
     """Yield the function name and `file:line` of each address, using `addr2line` or `atos`."""
     if TOOLCHAIN.has_dwarf_file:
         words = [hex(_MAC_BASE + address) for address in addresses]
-        for line in _output("atos", "-o", program.with_suffix(".dwarf"), *words):
+        for line in _output(program.parent, "atos", "-o", program.with_suffix(".dwarf"), *words):
             found = _MAC_LINE.fullmatch(line)
             yield (found[1], found[2]) if found else ("", "")
     else:
-        lines = _output("addr2line", "-f", "-C", "-e", program, *map(hex, addresses))
+        lines = _output(
+            program.parent, "addr2line", "-f", "-C", "-e", program, *map(hex, addresses)
+        )
         yield from zip(lines[::2], lines[1::2], strict=False)
 
 
-def _output(*command: str | Path) -> list[str]:
-    ran = subprocess.run(command, capture_output=True, stdin=subprocess.DEVNULL, check=False)
+def _output(folder: Path, *command: str | Path) -> list[str]:
+    ran = cpp_isolation().run(command, folder, tool_environment())
     return ran.stdout.decode(errors="replace").splitlines()

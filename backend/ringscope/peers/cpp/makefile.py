@@ -1,7 +1,7 @@
 """Find the flags with which a plain `make` would compile each file of a solution.
 
 The flags come from `make --dry-run`. Its shell is replaced by `true`, so that an ordinary Makefile
-executes no commands. This is not a sandbox, because a Makefile can override the shell.
+executes no commands. A Makefile can override the shell or write files, so make runs in the sandbox.
 """
 
 import re
@@ -15,6 +15,7 @@ from posixpath import basename, dirname
 
 from ringscope.peers.cpp.compiler import DEFAULT_STANDARD
 from ringscope.peers.cpp.folder import BUILD_FILES, strip_makefile_comments, units_of
+from ringscope.peers.cpp.sandbox import cpp_isolation
 from ringscope.peers.python.loading.sources import NodeSources
 
 #: The course's C++ standard, which is used for a folder without a Makefile.
@@ -40,12 +41,15 @@ def make_flags(
     Args:
         folder: A folder that holds a copy of `sources`.
         standard: The `-std` flag to use if there is a Makefile, but it gives none for a file.
+
+    Raises:
+        OSError: If make or its sandbox cannot be started.
     """
     units = units_of(sources)
     recipe = next((name for name in sources.modules if basename(name) in BUILD_FILES), None)
     if recipe is None:
         return {unit: [COURSE_STANDARD] for unit in units}
-    commands = _dry_run(folder / dirname(recipe), basename(recipe))
+    commands = _dry_run(folder, recipe)
 
     def compiling(unit: str) -> list[str]:
         return next((words for words in commands if basename(unit) in map(basename, words)), [])
@@ -64,14 +68,15 @@ def _dry_run(folder: Path, recipe: str) -> list[list[str]]:
     """Return the commands that `make` would run, split into words, or [] if make cannot be used."""
     make = shutil.which("make")
     no_shell = shutil.which("true")
-    if recipe == "CMakeLists.txt" or not (make and no_shell):
+    if basename(recipe) == "CMakeLists.txt" or not (make and no_shell):
         return []
-    with suppress(OSError, subprocess.SubprocessError):
-        printed = subprocess.run(
-            [make, "--dry-run", "--keep-going", "-f", recipe, "-f", "-", f"SHELL={no_shell}"],
-            cwd=folder, env={}, input=_ANY_FILE, capture_output=True, timeout=_MAX_SECONDS,
-            check=False,
-        ).stdout.decode(errors="replace")  # fmt: skip
+    command = [make, "--dry-run", "--keep-going", "--no-print-directory"]
+    command += ["-C", f"./{dirname(recipe)}", "-f", basename(recipe), "-f", "-"]
+    with suppress(subprocess.TimeoutExpired):
+        ran = cpp_isolation().run(
+            [*command, f"SHELL={no_shell}"], folder, {}, _ANY_FILE, _MAX_SECONDS
+        )
+        printed = ran.stdout.decode(errors="replace")
         commands = map(_words, printed.replace("\\\n", " ").splitlines())
         return [words for words in commands if words and words[0] not in ("echo", "printf", ":")]
     return []

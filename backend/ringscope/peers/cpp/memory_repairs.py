@@ -15,7 +15,7 @@ import re
 from collections.abc import Iterable, Iterator, Mapping
 from typing import NamedTuple
 
-from ringscope.peers.cpp.lines import CodeLocation
+from ringscope.peers.cpp.location import CodeLocation
 from ringscope.peers.cpp.statements import (
     Span,
     Statement,

@@ -3,10 +3,9 @@
 import os
 import select
 import shutil
-import signal
 import subprocess
 import weakref
-from collections.abc import Sequence
+from collections.abc import Callable, Sequence
 from contextlib import suppress
 from pathlib import Path
 from tempfile import mkdtemp
@@ -16,6 +15,7 @@ import msgspec
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.peers.cpp.machine import fault_of_machine
+from ringscope.peers.cpp.sandbox import cpp_isolation
 from ringscope.peers.cpp.wire import ANSWER, CONSTRUCT, Call, Record
 
 #: The seconds to wait for a reply. This catches calls that block, as the driver itself aborts calls
@@ -41,6 +41,7 @@ class Launch(NamedTuple):
     Attributes:
         is_scrambled: Randomise memory addresses and fill new memory with junk, to expose bugs.
         tool: A command such as valgrind to run the program under. It gets more time and memory.
+        tool_log: An existing file to which `tool` writes.
         tapes: If given, the process's requests are recorded in a new list, which is added here.
         program: An instrumented executable to run instead of the solution's own.
         trace: The file to which the instrumented executable writes its trace (see `tracing.py`).
@@ -50,6 +51,7 @@ class Launch(NamedTuple):
 
     is_scrambled: bool = False
     tool: Sequence[str] = ()
+    tool_log: Path | None = None
     tapes: list[list[bytes]] | None = None
     program: Path | None = None
     trace: Path | None = None
@@ -62,7 +64,7 @@ class ProcessEndedError(Exception):
 
 
 class Process:
-    """A child process that runs `program` in its own temporary folder.
+    """A child process that runs `program` in the sandbox, in its own temporary folder.
 
     `conf` is written to a file there, which the student's `setparams` reads. The process is killed
     by `close`, when this object is garbage collected, or when Python exits.
@@ -70,7 +72,8 @@ class Process:
 
     def __init__(self, program: Path, seed: int, conf: str, launch: Launch) -> None:
         try:
-            folder = mkdtemp(prefix="ringscope-")
+            self._isolation = cpp_isolation()
+            folder = Path(mkdtemp(prefix="ringscope-"))
         except OSError as error:
             raise _not_started(error) from error
         (child_in, self._to) = os.pipe()
@@ -89,6 +92,8 @@ class Process:
         if launch.trace:
             variables["RINGSCOPE_TRACE"] = str(launch.trace)
         program = launch.program or program
+        outputs = [path for path in (launch.trace, launch.tool_log) if path]
+        command = self._isolation.wrap_service([*launch.tool, program], folder, [program], outputs)
         null = subprocess.DEVNULL
         processes: list[subprocess.Popen[bytes]] = []
         self._processes = processes
@@ -96,14 +101,15 @@ class Process:
         if launch.tapes is not None:
             self._tape = []
             launch.tapes.append(self._tape)
+        kill = self._isolation.kill_service
         self.close = weakref.finalize(
-            self, _end, os.getpid(), processes, folder, self._to, self._back
+            self, _end, os.getpid(), kill, processes, folder, self._to, self._back
         )
         try:
-            Path(folder, "course.conf").write_text(conf, "utf-8")
+            (folder / "course.conf").write_text(conf, "utf-8")
             processes.append(
                 subprocess.Popen(
-                    [*launch.tool, program], cwd=folder, stdin=null, stdout=null, stderr=null,
+                    command, cwd=folder, stdin=null, stdout=null, stderr=null,
                     env=variables, pass_fds=(child_in, child_out), start_new_session=True,
                 )
             )  # fmt: skip
@@ -150,7 +156,11 @@ class Process:
     def _check_machine(self) -> None:
         # On a timeout, the process is alive but sent an invalid reply.
         with suppress(subprocess.TimeoutExpired):
-            code = self._processes[0].wait(1)
+            try:
+                code = self._isolation.exit_code(self._processes[0].wait(1))
+            except OSError as error:
+                self.close()
+                raise _not_started(error) from error
             why = "it did not get enough memory" if code == _NO_MEMORY else fault_of_machine(code)
             if why:
                 self.close()
@@ -189,19 +199,22 @@ def ask(program: Path, calls: Sequence[Call], options: int = 0) -> list[list[int
 
 def _not_started(error: OSError) -> ScenarioError:
     return ScenarioError(
-        f"this machine cannot start the peers now: {error.strerror}; try again, free some disk "
-        "space, or set TMPDIR to another folder"
+        f"this machine cannot start the peers now: {error.strerror or error}; try again, free "
+        "some disk space, or set TMPDIR to another folder"
     )
 
 
-def _end(owner: int, processes: "list[subprocess.Popen[bytes]]", folder: str, *pipes: int) -> None:
+def _end(
+    owner: int,
+    kill: "Callable[[subprocess.Popen[bytes]], None]",
+    processes: "list[subprocess.Popen[bytes]]",
+    folder: Path,
+    *pipes: int,
+) -> None:
     for pipe in pipes:
         os.close(pipe)
     if os.getpid() != owner:  # A forked child must not kill its parent's processes.
         return
     for process in processes:
-        with suppress(ProcessLookupError, PermissionError):
-            # Kill the whole group, including any process that the student's code has started.
-            os.killpg(process.pid, signal.SIGKILL)
-        process.wait()
+        kill(process)
     shutil.rmtree(folder, ignore_errors=True)

@@ -11,7 +11,7 @@ from ringscope.emulnet.message import Envelope
 from ringscope.events import Caller, NodeFailed, RunLimit
 from ringscope.peers.cpp import wire
 from ringscope.peers.cpp.code import UNNAMED, CppCode
-from ringscope.peers.cpp.lines import CodeLocation
+from ringscope.peers.cpp.location import CodeLocation
 from ringscope.peers.cpp.messages import CppMessage
 from ringscope.peers.cpp.reply import split_reply
 from ringscope.peers.python.runaway import LINE_BYTES, Allowance, ExcessOutput, dominant_stack

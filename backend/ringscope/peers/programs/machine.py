@@ -15,13 +15,16 @@ from hashlib import sha256
 from pathlib import Path
 from posixpath import dirname, join
 from tempfile import gettempdir, mkdtemp
+from typing import NamedTuple
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.peers.programs.guest.journal import FORMAT
+from ringscope.peers.programs.interpreter import find_interpreter
 from ringscope.peers.programs.settings import Settings
 from ringscope.peers.programs.tape import TapeFile
 from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.support.parallel.start import package_folders
+from ringscope.support.system.isolation import Isolation
 
 GUEST = Path(__file__).with_name("guest")
 #: The maximum wall-clock time of one turn, in seconds.
@@ -30,7 +33,9 @@ PATIENCE = 60
 #: Each seed needs its own template process.
 _HASH_SEEDS = 4
 _START = """
-import sys
+import os, sys
+for name in "PWD", "OLDPWD", "SHLVL", "_", "TMPDIR":  # The sandbox sets these.
+    os.environ.pop(name, None)
 from importlib.util import find_spec, module_from_spec, spec_from_file_location
 if not find_spec("greenlet"):
     sys.path += {folders!r}
@@ -74,8 +79,16 @@ def folders_of_siblings(reference: str) -> list[Path]:
     return []
 
 
+class _Template(NamedTuple):
+    """A running template process, which receives the pipes of new peers through `channel`."""
+
+    channel: socket.socket
+    process: "subprocess.Popen[bytes]"
+    isolation: Isolation
+
+
 class Machine:
-    """Starts the peer processes of one program version, from a temporary copy of its files.
+    """Starts the peer processes of one program version, in the sandbox, from a copy of its files.
 
     Closing or garbage-collecting the machine stops its processes and removes the copy.
     """
@@ -84,7 +97,7 @@ class Machine:
         self._root = Path(mkdtemp(prefix=f"{_family(reference)}-{os.getpid()}-")).resolve()
         self._settings = settings
         self._file = sources.main
-        self._templates: dict[int, tuple[socket.socket, subprocess.Popen[bytes]]] = {}
+        self._templates: dict[int, _Template] = {}
         self.close = weakref.finalize(self, _end, self._templates, self._root, os.getpid())
         sources.write(self._root / "files")
         (self._root / "compiled").mkdir()
@@ -95,13 +108,13 @@ class Machine:
 
     def start(self, peer: int) -> "Process":
         """Return a new process for a peer."""
-        channel, template = self._template(1 + (peer - 1) % _HASH_SEEDS)
+        channel, template, _ = self._template(1 + (peer - 1) % _HASH_SEEDS)
         ours, theirs = socket.socketpair()
         with theirs, suppress(OSError):  # A failure shows up when `ours` is read.
             socket.send_fds(channel, [b"."], [theirs.fileno()])
         return Process(ours, self, template)
 
-    def _template(self, seed: int) -> tuple[socket.socket, "subprocess.Popen[bytes]"]:
+    def _template(self, seed: int) -> _Template:
         if seed not in self._templates:
             ours, theirs = socket.socketpair()
             scripts = [join(self.folder, script) for script in self._settings.scripts]
@@ -110,17 +123,17 @@ class Machine:
             folders = package_folders() if self._settings.python == sys.executable else []
             init = str(GUEST / "__init__.py")
             start = _START.format(init=init, folders=folders, arguments=arguments)
-            # On macOS, a forked process must not ask the system for proxies.
-            variables = {"PYTHONHASHSEED": str(seed), "PYTHONUTF8": "1", "no_proxy": "*"}
-            variables |= {"TZ": "UTC", "USER": "peer"}
             python = shutil.which(self._settings.python) or self._settings.python
             try:
                 with theirs:
-                    self._templates[seed] = ours, subprocess.Popen(
-                        [os.path.abspath(python), "-c", start], pass_fds=[theirs.fileno()],
-                        stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, cwd=self._root,
-                        env=variables, start_new_session=True,
+                    program, variables, isolation = find_interpreter(os.path.abspath(python))
+                    command = isolation.wrap_service([program, "-c", start], self._root, [GUEST])
+                    process = subprocess.Popen(
+                        command, pass_fds=[theirs.fileno()], stdin=subprocess.DEVNULL,
+                        stdout=subprocess.DEVNULL, cwd=self._root, start_new_session=True,
+                        env={**variables, "PYTHONHASHSEED": str(seed)},
                     )  # fmt: skip
+                    self._templates[seed] = _Template(ours, process, isolation)
             except OSError as error:
                 ours.close()
                 reason = (
@@ -199,14 +212,13 @@ def _hang_up(pipe: socket.socket, owner: int) -> None:
     pipe.close()
 
 
-def _end(
-    templates: dict[int, tuple[socket.socket, "subprocess.Popen[bytes]"]], root: Path, owner: int
-) -> None:
-    for channel, _ in templates.values():
-        _hang_up(channel, owner)
+def _end(templates: dict[int, _Template], root: Path, owner: int) -> None:
+    for template in templates.values():
+        _hang_up(template.channel, owner)
     if os.getpid() == owner:
-        for _, template in templates.values():
-            with suppress(subprocess.TimeoutExpired):
-                template.wait(5)
-            template.kill()
+        for template in templates.values():
+            try:
+                template.process.wait(5)
+            except subprocess.TimeoutExpired:
+                template.isolation.kill_service(template.process)
         shutil.rmtree(root, ignore_errors=True)

@@ -1,9 +1,10 @@
 """Hide the differences between Linux, macOS and Windows from the rest of Ringscope.
 
 The modules `processes`, `limits`, `signals`, `files` and `shell` offer the same functions on every
-system. Begin with `processes`. C++ peers, programs with sockets, the grader's sandbox and the
-benchmarks use POSIX directly, and call `missing_posix` to report an unsupported system. This
-package uses only the standard library, `filelock` and `psutil`.
+system. Begin with `processes`. `isolation` and `visible` make the sandbox for other people's code.
+C++ peers, programs with sockets, the grader's sandbox and the benchmarks use POSIX directly, and
+call `missing_posix` to report an unsupported system. This package uses only the standard library
+and the packages `filelock` and `psutil`.
 """
 
 import sys

@@ -240,7 +240,18 @@ def test_missing_protections_are_reported(sandboxes: Sandboxes) -> None:
         assert words["network"] == "blocked"
         assert "read-only" in words["files"]
     else:
-        assert words["network"] == "not blocked on this machine"
+        assert "same files as its user" in words["files"]
+
+
+@pytest.mark.slow
+def test_the_network_is_reported_as_blocked_only_if_it_is(
+    sandboxes: Sandboxes, shell: Shell, printed: Path
+) -> None:
+    shell("readlink /proc/self/ns/net")
+    is_blocked = sys.platform == "linux" and printed.read_text().strip() != os.readlink(
+        "/proc/self/ns/net"
+    )
+    assert sandboxes.protections()["network"].startswith("blocked") == is_blocked
 
 
 @pytest.mark.slow

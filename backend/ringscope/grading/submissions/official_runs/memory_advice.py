@@ -44,7 +44,7 @@ from ringscope.grading.submissions.programs.machine_failures import GraderError
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram
 from ringscope.grading.submissions.programs.silent_errors import READS_PAST_TEXT
 from ringscope.peers.cpp.code import CppCode
-from ringscope.peers.cpp.lines import CodeLocation
+from ringscope.peers.cpp.location import CodeLocation
 from ringscope.peers.cpp.memory_repairs import (
     Repair,
     apply_repairs,

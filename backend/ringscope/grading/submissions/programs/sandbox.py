@@ -1,22 +1,20 @@
 """Run untrusted commands in a folder, isolated as well as this machine allows.
 
-Commands are isolated with bubblewrap if it is installed and works. The limits in `SandboxLimits`
-apply with or without it. This does not stop a determined attacker. For details, see
-docs/reference/submissions.md.
+`support.system.isolation` has the levels of isolation. The limits in `SandboxLimits` apply at each
+level. This does not stop a determined attacker. For details, see docs/reference/submissions.md.
 """
 
 import os
 import select
 import shlex
 import shutil
-import signal
 import stat
 import subprocess
 import time
 import weakref
-from collections.abc import Callable, Iterable, Sequence, Sized
+from collections.abc import Callable, Iterable, Mapping, Sequence, Sized
 from contextlib import ExitStack, suppress
-from functools import cache
+from functools import cache, cached_property
 from pathlib import Path
 from threading import Lock
 from typing import NamedTuple
@@ -24,9 +22,11 @@ from typing import NamedTuple
 from ringscope.grading.submissions.programs.janitor import Janitor, kill, remove
 from ringscope.grading.submissions.programs.machine_failures import GraderError
 from ringscope.peers.cpp.compiler import compiler_commands
+from ringscope.peers.cpp.sandbox import toolchain_paths
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.parallel.start import usable_cores
 from ringscope.support.system.files import lock_file
+from ringscope.support.system.isolation import bubblewrap_prefix, decode_signal, offline_prefix
 from ringscope.support.system.visible import Visible
 
 MEGABYTE = 1 << 20
@@ -131,7 +131,7 @@ class Sandboxes:
         self._slots = slots
         self._janitor = janitor
         self._users = Users()
-        self._visible = Visible([base, *secrets])
+        self._visible = Visible([base, *secrets], toolchain_paths())
         self._running: set[subprocess.Popen[bytes]] = set()
         self._lock = Lock()
         self.stopped = False
@@ -139,6 +139,11 @@ class Sandboxes:
         self._refusal = ""  # Why bubblewrap failed, if it is installed but does not work.
         base.chmod(0o711)
         self.bubblewrap = self._test_bubblewrap() if bubblewrap is None else bubblewrap
+
+    @cached_property
+    def _offline(self) -> list[str]:
+        """The prefix that takes the network from a command without bubblewrap, if there is one."""
+        return offline_prefix(USERS[0] if os.geteuid() == 0 else None)
 
     def protections(self) -> dict[str, str]:
         """Return short descriptions of how commands are isolated, to be shown in reports.
@@ -154,8 +159,9 @@ class Sandboxes:
                 "processes": "can see and access only its own processes",
                 "user": user,
             }
+        network = "blocked only with unshare" if self._offline else "not blocked on this machine"
         return {
-            "network": f"not blocked on this machine{self._refusal}",
+            "network": f"{network}{self._refusal}",
             "files": "can read and write the same files as its user",
             "processes": "can see the other processes on this machine",
             "user": user,
@@ -182,14 +188,14 @@ class Sandboxes:
             if sandbox.stat().st_gid != user:
                 _change_owner(sandbox, user)
             os.chown(sandbox, user, user)
-        inside = sandbox
-        wrapped = command
-        user_to_kill = user
         if self.bubblewrap:
-            visible = self._visible.options({**self._shared})
             inside = _INSIDE
-            wrapped = [*_bubblewrap(sandbox, visible), *command]
+            wrapped = [*_bubblewrap(sandbox, self._visible, {**self._shared}), *command]
             user_to_kill = None
+        else:
+            inside = sandbox
+            wrapped = [*self._offline, *command]
+            user_to_kill = user
         private = str(inside / "tmp")
         with self._lock:
             began = time.monotonic()
@@ -246,9 +252,8 @@ class Sandboxes:
         if work.is_symlink():  # The grader must not follow such a link.
             work.unlink()
             work.mkdir()
-        # The shell inside bubblewrap reports a signal as 128 plus the signal's number.
-        if self.bubblewrap and 128 < code < 128 + signal.NSIG:
-            code = 128 - code
+        if self.bubblewrap:
+            code = decode_signal(code)
         interrupted = "interrupted" if self.stopped else ""
         return CommandResult(
             code, stopped or interrupted, time.monotonic() - began, output.has_started
@@ -323,19 +328,19 @@ class _Output:
         return bool(more)
 
 
-def _bubblewrap(sandbox: Path, visible: Sequence[str]) -> list[str]:
+def _bubblewrap(sandbox: Path, visible: Visible, shared: Mapping[Path, Path]) -> list[str]:
     """Return a command prefix that runs a command under bubblewrap, with access to `sandbox`.
 
-    `visible` has the bubblewrap options that mount other folders.
+    `shared` maps further mount points to the folders that the command may read there.
     """
-    options = ["--unshare-all", "--die-with-parent", "--as-pid-1", "--proc", "/proc", *visible]
-    options += ["--dev", "/dev", "--remount-ro", "/dev"]
-    options += ["--bind", str(sandbox), str(_INSIDE), "--symlink", str(_INSIDE / "tmp"), "/tmp"]
-    options += ["--remount-ro", "/", "--chdir", str(_INSIDE / "work")]
-    # The shell is process 1 of the sandbox, so the kernel kills all others when it exits. Its
-    # stderr is discarded, because its report of a crash would look like the program's own output.
-    first = 'exec 2>/dev/null; (printf "\\001"; exec "$@" 2>&1); exit $?'
-    return ["bwrap", *options, "--", "/bin/sh", "-c", first, "sh"]
+    temporary = ["--symlink", str(_INSIDE / "tmp"), "/tmp"]
+    if visible.has_tools_in(Path("/tmp")):  # Nothing can be mounted below that link.
+        temporary = ["--tmpfs", "/tmp"]
+    mounts = [*temporary, *visible.options(shared), "--bind", str(sandbox), str(_INSIDE)]
+    # The shell's stderr is discarded, because its report of a crash would look like the program's
+    # own output.
+    script = 'exec 2>/dev/null; (printf "\\001"; exec "$@" 2>&1); exit $?'
+    return bubblewrap_prefix(mounts, _INSIDE / "work", script)
 
 
 def _limited(limits: SandboxLimits, own_user: bool, slots: int) -> list[str]:

@@ -1,6 +1,7 @@
 """Keep a peer's program away from the real network, other processes, and files outside its folder.
 
-This prevents accidents, but it is not a sandbox. C extensions and malicious code can bypass it.
+This explains accidents. C extensions and malicious code can bypass it, and only the sandbox around
+the process stops those.
 """
 
 import os

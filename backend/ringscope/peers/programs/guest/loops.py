@@ -37,7 +37,7 @@ _SIZED = (list, dict, set, deque, bytearray)
 _polling: set[str] = set()
 _numbers: dict[int, int] = {}  # The serial numbers that serve as hashes, by object id.
 _serial = count(1)
-_getpid = os.getpid  # Saved before `system.install` replaces it.
+_urandom = os.urandom  # Saved before `system.install` replaces it.
 
 
 def locals_of(frame: FrameType) -> dict[str, Any]:
@@ -209,7 +209,7 @@ class Compiler:
             with warnings.catch_warnings(action="ignore"):
                 if not os.path.exists(kept):
                     tree = _Hooks(name).visit(ast.parse(source, name))
-                    with open(draft := f"{kept}.{_getpid()}", "wb") as file:
+                    with open(draft := f"{kept}.{_urandom(8).hex()}", "wb") as file:
                         marshal.dump(compile(tree, name, "exec", dont_inherit=True), file)
                     os.replace(draft, kept)
             with open(kept, "rb") as file:

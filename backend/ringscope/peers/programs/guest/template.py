@@ -34,7 +34,7 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
         roots: The folders with the user's code.
         scripts: The program's main files. Their libraries are imported in advance, to save time.
     """
-    pid = os.getpid()
+    name = os.environ["PYTHONHASHSEED"]  # In their sandboxes, all templates have the same pid.
     channel = _socket.socket(fileno=channel_fd)
     alarm = signal.alarm
     children = set[int]()
@@ -76,7 +76,7 @@ def main(channel_fd: int, root: str, patience: int, roots: list[str], scripts: l
             os.open(os.devnull, os.O_RDWR)  # Reopen stdin, so that peers do not share its flags.
             os.set_blocking(fd, True)
             PIPE.fd = fd
-            PIPE.home = os.path.join(root, f"{pid}-{number}")
+            PIPE.home = os.path.join(root, f"{name}-{number}")
             GUARD.is_on = True
             _serve(new_peer, alarm, patience)
         os.close(fd)
