@@ -151,6 +151,19 @@ def test_sandbox_that_does_not_start_is_a_fault_of_the_machine(tmp_path: Path) -
     assert cpp_isolation().run(["false"], tmp_path, os.environ).returncode == 1
 
 
+def test_root_can_use_files_in_the_private_home_of_another_user(tmp_path: Path) -> None:
+    """As with `sudo`, if Ringscope is installed there."""
+    if os.geteuid() != 0:
+        pytest.skip("only root has users")
+    (folder := tmp_path / "home/installed").mkdir(parents=True)
+    (folder / "file").write_text("text")
+    os.chown(folder.parent, 12345, 12345)
+    folder.parent.chmod(0o750)
+    script = "cat file; touch new; ls ../.."
+    assert cpp_isolation().run(["/bin/sh", "-c", script], folder, {}).stdout == b"texthome\n"
+    assert os.listdir(folder) == ["file"]
+
+
 def test_run_survives_the_thread_that_started_it() -> None:
     with closing(RunInputs.of(scenario_of(SOLUTION)).cluster()) as cluster:
         with ThreadPoolExecutor(1) as thread:

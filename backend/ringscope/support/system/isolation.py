@@ -14,6 +14,7 @@ with `bubblewrap_prefix` and `offline_prefix`, and adds resource limits and sepa
 import os
 import shutil
 import signal
+import stat
 import subprocess
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
@@ -31,7 +32,9 @@ _RUN = f'"$@"; code=$?; exit $((code == {_SETUP_FAILED} ? {_COMMAND_FAILED} : co
 _RUN_AND_REMOVE = '"$@"; code=$?; command -p rmdir "$0" 2>/dev/null; exit $code'
 
 
-def bubblewrap_prefix(mounts: Sequence[str], folder: Path, script: str) -> list[str]:
+def bubblewrap_prefix(
+    mounts: Sequence[str], folder: Path, script: str, *, is_for_other_user: bool = False
+) -> list[str]:
     """Return a prefix that runs a command under bubblewrap. The sandbox dies with its parent.
 
     Args:
@@ -39,11 +42,24 @@ def bubblewrap_prefix(mounts: Sequence[str], folder: Path, script: str) -> list[
         folder: The working folder, as the command sees it.
         script: Shell code that runs the command `"$@"`. The shell is process 1 of the sandbox, so
             the kernel kills all other processes when it exits.
+        is_for_other_user: Whether root will start the command as an unprivileged user.
     """
-    options = ["--unshare-all", "--die-with-parent", "--as-pid-1", "--cap-drop", "ALL"]
+    namespaces = ["--unshare-all"]
+    if not is_for_other_user and os.geteuid() == 0 and any(map(_is_in_private_folder, mounts)):
+        # In a new user namespace, root could not mount this path. This happens with `sudo`.
+        namespaces = ["--unshare-ipc", "--unshare-pid", "--unshare-net", "--unshare-uts"]
+    options = [*namespaces, "--die-with-parent", "--as-pid-1", "--cap-drop", "ALL"]
     options += ["--proc", "/proc", "--dev", "/dev", *mounts]
     options += ["--remount-ro", "/dev", "--remount-ro", "/", "--chdir", str(folder)]
     return [shutil.which("bwrap") or "bwrap", *options, "--", "/bin/sh", "-c", script, "sh"]
+
+
+def _is_in_private_folder(word: str) -> bool:
+    """Return whether `word` is a path inside a folder that only its owner, not root, may enter."""
+    with suppress(OSError):
+        folders = map(os.stat, Path(os.path.realpath(word)).parents if word[0] == "/" else ())
+        return any(folder.st_uid and not folder.st_mode & stat.S_IXOTH for folder in folders)
+    return False
 
 
 def offline_prefix(user: int | None = None) -> list[str]:

@@ -340,7 +340,7 @@ def _bubblewrap(sandbox: Path, visible: Visible, shared: Mapping[Path, Path]) ->
     # The shell's stderr is discarded, because its report of a crash would look like the program's
     # own output.
     script = 'exec 2>/dev/null; (printf "\\001"; exec "$@" 2>&1); exit $?'
-    return bubblewrap_prefix(mounts, _INSIDE / "work", script)
+    return bubblewrap_prefix(mounts, _INSIDE / "work", script, is_for_other_user=True)
 
 
 def _limited(limits: SandboxLimits, own_user: bool, slots: int) -> list[str]:
