@@ -142,7 +142,8 @@ class Isolation:
         binds = []
         for path in sorted(is_writable):  # A folder must be mounted before the paths inside it.
             binds += ["--bind" if is_writable[path] else "--ro-bind", str(path), str(path)]
-        mounts = ["--tmpfs", "/tmp", "--setenv", "TMPDIR", "/tmp"]
+        # The locks of Python's `multiprocessing` are files in /dev/shm.
+        mounts = ["--tmpfs", "/dev/shm", "--tmpfs", "/tmp", "--setenv", "TMPDIR", "/tmp"]
         mounts += self._visible.options({}, binds)
         return [*bubblewrap_prefix(mounts, folder, _RUN), *words]
 
