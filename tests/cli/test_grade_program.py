@@ -201,7 +201,9 @@ def test_kind_option_selects_the_assignment(invoke: Invoke) -> None:
         (["empty", "--skeleton", "empty"], "original folder to --skeleton"),
         (["empty", "--runs", "0"], "--runs"),
         (["empty", "--time", "0"], "--time"),
-        ([], "Missing argument 'DIR...'"),
+        ([], "pass the submissions as DIR"),
+        (["empty", "--withdraw", "2"], "--withdraw needs the grade book"),
+        (["--book", "empty"], "empty has no hand-ins"),
     ],
 )
 def test_bad_input_is_refused(invoke: Invoke, arguments: list[str], complaint: str) -> None:
@@ -283,9 +285,8 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
 
     Path("class/=Bob_12_assignsubmission_file_/Makefile").write_text(MAKEFILE)
     Path("class/Cid_13_assignsubmission_file_essay.txt").unlink()
-    [kept] = Path("class-grades/.ringscope-book/work").glob("Cid*")
-    kept.unlink()
-    assert "2 unchanged" in invoke("class", "--runs", "1", "--count", "best").output
+    words = "--book", "class-grades", "--withdraw", "1", "--count", "best"
+    assert "2 unchanged" in invoke("class", *words).output
     assert rows("total", "counted") == [("90", "best of 1"), ("180", "best of 1")]
     assert len([*Path("class-grades/students").iterdir()]) == 2
 

@@ -28,7 +28,7 @@ __lazy_modules__ = [
 from collections import Counter
 from collections.abc import Generator, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
-from contextlib import closing, contextmanager, suppress
+from contextlib import closing, contextmanager
 from dataclasses import replace
 from functools import partial
 from pathlib import Path
@@ -70,11 +70,7 @@ from ringscope.cli.scenarios import (
     print_code_warnings,
     takes_runs,
 )
-from ringscope.grading.submissions.current_grade import (
-    Standing,
-    current_grade_of,
-    is_for_the_course,
-)
+from ringscope.grading.submissions.current_grade import Standing
 from ringscope.grading.submissions.official_runs.grading import (
     as_interrupted,
     decide_grading,
@@ -84,7 +80,7 @@ from ringscope.grading.submissions.parallel_grading import grade_at_once
 from ringscope.peers.cpp.compiler_errors import BuildError
 from ringscope.simulation.determinism import find_memory_dependence
 from ringscope.simulation.run_name import RunName
-from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
+from ringscope.simulation.scenario import Scenario, parse_scenario
 from ringscope.simulation.scenario.run_id import run_id
 from ringscope.support.intake.values import UnreadableError, read_range
 from ringscope.support.parallel.map import map_parallel
@@ -494,20 +490,6 @@ def _check_fields(check: Check) -> dict[str, object]:
 # --- a student's code in other commands -----------------------------------------------------------
 
 
-def print_current_grades(names: Sequence[RunName], err: bool) -> None:
-    """Print the current grade and advice for each solution of a course assignment in `names`.
-
-    `names` come from the command line. Those that refer to a scenario file are skipped. If `err` is
-    true, the output goes to stderr.
-    """
-    for name in names:
-        if (code := name.scenario.code) and name.scenario.name == code.name:
-            if is_for_the_course(code):
-                # Even if grading fails, the requested run may still work.
-                with suppress(ScenarioError):
-                    _print_lines(current_grade_of(code, name.membership, remembers=True), err)
-
-
 @contextmanager
 def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
     """Print where the first compiler error is, if the `with` block fails to build a student's C++.
@@ -522,13 +504,6 @@ def advice_if_unbuilt(is_shown: bool) -> Iterator[None]:
             click.secho(f"{error.name}/ does not build, so it has no points yet.", bold=True)
             click.echo(escape_unprintable(f"Fix next: The first error below ({location})") + "\n")
         raise
-
-
-def _print_lines(current_grade: Standing, err: bool) -> None:
-    mark_as_reported(current_grade)
-    heading, *advice = map(escape_unprintable, current_grade.lines())
-    click.secho(heading, bold=True, err=err)
-    click.echo("".join(f"{line}\n" for line in advice), err=err)
 
 
 # --- Lessons --------------------------------------------------------------------------------------

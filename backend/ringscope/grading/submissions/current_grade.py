@@ -15,7 +15,7 @@ errors are added during the confirmation, by `official_runs.explanation`.
 from collections.abc import Iterator, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import redirect_stdout
-from typing import TYPE_CHECKING, NamedTuple, cast
+from typing import TYPE_CHECKING, NamedTuple
 
 import msgspec
 from msgspec.structs import replace
@@ -34,7 +34,6 @@ from ringscope.checking.course.stopped_run import (
 from ringscope.checking.course.subject import Subject, subject_of
 from ringscope.checking.result.campaign import (
     GradedScenario,
-    find_refusal,
     grade_seed,
     merge_reports,
     needs_confirmation,
@@ -65,7 +64,6 @@ from ringscope.simulation.scenario.with_node import course_scenarios
 from ringscope.support.testcases import CPP_STORE
 
 if TYPE_CHECKING:
-    from ringscope.peers.cpp.code import CppCode
     from ringscope.peers.cpp.compiler_errors import Diagnostic
     from ringscope.peers.cpp.review import Review
 
@@ -231,7 +229,6 @@ def is_for_the_course(code: NodeCode) -> bool:
 def current_grade_of(
     code: NodeCode,
     membership: str | None = None,
-    remembers: bool = False,
     *,
     has_own_scenario: bool = False,
 ) -> Standing:
@@ -242,7 +239,6 @@ def current_grade_of(
 
     Args:
         membership: The name of a built-in membership protocol to use instead of the student's.
-        remembers: Whether to cache the result for C++ on disk, so that later processes reuse it.
         has_own_scenario: Whether to run the node's own `SCENARIO` too, as `ringscope grade` does.
 
     Raises:
@@ -252,12 +248,10 @@ def current_grade_of(
     tests = [run.scenario for run in name.course_tests()]
     first = tests[0]
     if first.capabilities.kind == "C++":
-        if find_refusal(first):
-            remembers = False  # The cache needs a program.
         # The review takes as long as the runs, so it is computed and cached at the same time.
         with ThreadPoolExecutor(1) as compiler:
             compiler.submit(_review, code)
-            graded = _grade_with_cache(tests) if remembers else _run_and_grade(tests)
+            graded = _grade_from_report(tests, grade_at_once(tests, first.seed))
         graded = _with_review(graded, code)
         return as_pending(graded) if needs_confirmation(first) else graded
     scenarios = list(tests)
@@ -340,25 +334,6 @@ def with_named_branch(current_grade: Standing, scenarios: Sequence[Scenario]) ->
         return current_grade
     run = _record_run(RunInputs.of(shown, current_grade.seed))
     return replace(current_grade, next=run.with_branch(current_grade.next))
-
-
-def _run_and_grade(scenarios: Sequence[Scenario]) -> Standing:
-    return _grade_from_report(scenarios, grade_at_once(scenarios, scenarios[0].seed))
-
-
-def _grade_with_cache(scenarios: Sequence[Scenario]) -> Standing:
-    """Grade a student's C++ in `scenarios`, reusing the cached grade of the same program if any."""
-    from ringscope.peers.cpp import cache
-
-    program = cast("CppCode", scenarios[0].code).program()
-    inputs = Standing.__name__, program, [scenario.text for scenario in scenarios]
-    if known := cache.recall(*inputs):
-        return msgspec.json.decode(known, type=Standing)
-    current_grade = _run_and_grade(scenarios)
-    # A crash or an exceeded limit is not cached, because a slow machine may have caused it.
-    if not (current_grade.next and current_grade.next.kind in ("crash", "stop")):
-        cache.remember(msgspec.json.encode(current_grade).decode(), *inputs)
-    return current_grade
 
 
 def _with_review(current_grade: Standing, code: NodeCode | None) -> Standing:

@@ -205,7 +205,7 @@ def refuse(name: str, reason: str) -> BuildError:
     error = BuildError(
         f"Ringscope cannot simulate the peers of {name}. {reason} To get the grade of your MP1Node "
         "and MP2Node files, run `ringscope grade` on the folder. If your course takes the whole "
-        "folder, use `ringscope grade-program`"
+        "folder, use `ringscope grade-program . --skeleton .`"
     )
     error._refusal = reason
     return error

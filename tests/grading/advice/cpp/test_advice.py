@@ -153,16 +153,6 @@ def test_a_cause_that_only_fits_the_log_is_not_called_certain(tmp_path, monkeypa
     assert (cause.reasons, "Perhaps other peers still gossip" in cause.finding) == ((), True)
 
 
-def test_remembered_grade_is_reused_until_the_code_changes(tmp_path, monkeypatch):
-    first = current_grade_of(code := node_code(folder := mp1(tmp_path)), remembers=True)
-    with monkeypatch.context() as patch:
-        patch.delattr(RunInputs, "cluster")
-        assert [*current_grade_of(code, remembers=True).lines()] == [*first.lines()]
-    assert first.next is not None
-    edited(folder, "MP1Node.cpp", *FIXED)
-    assert current_grade_of(node_code(folder), remembers=True).next is None
-
-
 def test_advice_names_a_make_error_first(tmp_path):
     folder = mp1(tmp_path, ("const int TFAIL", "mt19937 dice;\nconst int TFAIL"))
     current_grade = current_grade_of(node_code(folder))
