@@ -63,8 +63,10 @@ def test_raft_is_watched_explained_and_saved(
     expect(page.locator("[aria-labelledby=why-title]")).to_contain_text("AT 70 FAIL")
 
     page.get_by_role("button", name="Share", exact=True).click()
+    page.get_by_label("Include my code").check()
     with page.expect_download() as download:
-        page.get_by_role("link", name="run.html").click()
+        page.get_by_role("button", name="run.html").click()
+    assert download.value.suggested_filename == "raft-run.html"
     download.value.save_as(tmp_path / "raft.html")
     page.goto((tmp_path / "raft.html").as_uri() + "#tick=65")
     page.get_by_role("tab", name="Attributes").click()
