@@ -378,12 +378,25 @@ def read_totals(staff, page):
     return [grade["official"] and grade["official"]["total"] for grade in answer.json["sets"]]
 
 
+def overwrite(staff, grading):
+    content = gzip.compress(json.dumps(grading).encode())
+    staff.server.storage.database.write("UPDATE log_gradings SET grading = ?", content)
+
+
 def forget_links(staff):
     """Store the class like release 0.14, which recorded no owners of links."""
     grading = staff.read()
     del grading["links"]
-    content = gzip.compress(json.dumps(grading).encode())
-    staff.server.storage.database.write("UPDATE log_gradings SET grading = ?", content)
+    overwrite(staff, grading)
+
+
+@only_logs
+def test_correction_that_release_0_15_had_offered_is_named_until_staff_enter_it(staff):
+    overwrite(staff, staff.upload_class() | {"omitted": [LATE]})
+    grading = staff.upload_class()
+    assert ("101: 20 (Late)" in str(grading["remarks"]), staff.points()) == (True, ["43", "43"])
+    grading = change(staff.client, grading, "choices", corrections=[LATE])
+    assert "101: 20 (Late)" not in str(grading["remarks"])
 
 
 @pytest.mark.parametrize("is_old", [False, True])
