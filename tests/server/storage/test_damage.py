@@ -291,6 +291,12 @@ def test_a_link_that_an_index_has_lost_is_reported(tmp_path: Path) -> None:
         assert storage.damage
 
 
+def test_a_class_book_without_its_end_is_reported(tmp_path: Path) -> None:
+    change(copy_release("0.15", tmp_path), "UPDATE class_books SET files = substr(files, 1, 50)")
+    with closing(Storage(tmp_path)) as storage:
+        assert storage.damage
+
+
 def test_rows_that_refer_to_a_lost_row_are_reported(
     tmp_path: Path, caplog: pytest.LogCaptureFixture
 ) -> None:

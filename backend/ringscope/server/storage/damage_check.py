@@ -7,10 +7,12 @@ a time, and decodes its values.
 
 import gzip
 import sqlite3
+import zipfile
 import zlib
 from collections import Counter
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from io import BytesIO
 from typing import Any
 
 import msgspec
@@ -44,6 +46,12 @@ def _check_book(content: bytes | None) -> None:
         check_gzipped_json(content)
 
 
+def _check_zip(content: bytes) -> None:
+    # A zip is recognised by its end, which is the part whose loss SQLite cannot notice.
+    if content and not zipfile.is_zipfile(BytesIO(content)):
+        raise ValueError("the zip has no end")
+
+
 def _check_text(text: str) -> None:
     # SQLite cannot notice that the last page of a long text was overwritten with zeros.
     if text.endswith("\0\0"):
@@ -52,6 +60,7 @@ def _check_text(text: str) -> None:
 
 #: For each table, the columns that can be checked, with a function that raises for a bad value.
 _CHECKS: dict[str, dict[str, Callable[[Any], object]]] = {
+    "class_books": {"files": _check_zip},
     "classes": {"summary": _check_json},
     "grades": {"grade": _check_json},
     "gradings": {"grading": _check_json},
