@@ -342,7 +342,7 @@ def test_staff_choose_a_column_and_correct_a_grade(page: Page, perfect: Logs) ->
     confirm(page)
     page.get_by_label("Column for MP2").select_option("Store (7)")
     export = page.get_by_role("region", name="Table for Canvas")
-    expect(export.get_by_role("listitem")).to_have_text(["Ann (101): from 12 to 21.5"])
+    expect(export.get_by_role("listitem")).to_have_text(["Ann (101): 12 in Canvas, 21.5 here"])
     page.get_by_text("Correct a grade").click()
     page.get_by_role("combobox", name="Student").select_option("Ann (101)")
     page.get_by_role("textbox", name="Points out of 90").fill("67,5")
