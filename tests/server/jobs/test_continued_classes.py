@@ -294,11 +294,11 @@ def test_proposal_offers_the_classes_of_the_same_students(staff):
 
 
 @only_logs
-def test_mailed_log_replaces_the_folder_of_an_earlier_upload_and_the_change_is_reported(staff):
+def test_mailed_log_that_may_complete_an_earlier_upload_puts_the_grade_in_doubt(staff):
     staff.upload({"class.zip": in_folder("101", LOGS) | in_folder("102", LOGS)}, roster=ROSTER)
     grading = staff.upload({"102.zip": {"delete.log": DELETE}})
     [changed] = grading["sheet"]["hand_ins"][1]["changes"]
-    assert (changed["before"], changed["after"], sorted(staff.points())) == (43, 10, ["10", "43"])
+    assert (changed["before"], changed["after"], sorted(staff.points())) == (43, "in doubt", ["43"])
 
 
 @only_logs

@@ -65,6 +65,7 @@ class HandInStore:
         self._work = KeptWork(state)
         self._path = self._work.folder / _LIST_FILE
         self._list = self._read_list()
+        self._stored_archives = self._list_archives()
         self.added = 0
         #: The submissions that are not stored yet, by the id of their attempt.
         self._given: dict[int, Sequence[Submission]] = {}
@@ -230,7 +231,12 @@ class HandInStore:
                     self._work.save(attempt, works, used[id(attempt)])
         # Unlike msgspec, json accepts file names that are not valid Unicode.
         replace_file(self._path, json.dumps(msgspec.to_builtins(self._list)).encode())
-        self._work.delete_others(a for entry in self._list.entries for a in entry.attempts)
+        # A repeated command may have renewed the files of the last hand-in.
+        for name in self._stored_archives - self._list_archives():
+            (self._work.folder / name).unlink(missing_ok=True)
+
+    def _list_archives(self) -> set[str]:
+        return {attempt.archive for entry in self._list.entries for attempt in entry.attempts}
 
 
 def _list_contents(attempts: Iterable[Attempt]) -> set[object]:

@@ -8,7 +8,7 @@ downloads is stored once. Its members are numbered, because a student's file can
 import hashlib
 import json
 import zipfile
-from collections.abc import Collection, Iterable, Mapping, Sequence
+from collections.abc import Collection, Mapping, Sequence
 from contextlib import suppress
 from io import BytesIO
 from pathlib import Path
@@ -198,13 +198,6 @@ class KeptWork:
         name = folder_name(attempt.student.name)[:50]
         attempt.archive = f"{name}-{hashlib.sha256(content).hexdigest()[:12]}.zip"
         replace_file(self.folder / attempt.archive, content)
-
-    def delete_others(self, attempts: Iterable[Attempt]) -> None:
-        """Delete the zips that none of `attempts` uses. A repeated command leaves such zips."""
-        used = {attempt.archive for attempt in attempts}
-        for path in self.folder.glob("*.zip"):
-            if path.name not in used:
-                path.unlink()
 
 
 def _pack(members: Sequence[UserFile]) -> bytes:

@@ -16,6 +16,7 @@ from ringscope.grading.submissions.logs.evidence import IDENTICAL_LOGS
 from ringscope.grading.submissions.logs.grade import GradedLogSet
 from ringscope.grading.submissions.work_digest import combine_digests, name_result
 from ringscope.support.intake.trees import Member, Student
+from ringscope.support.phrasing import join_words
 
 
 class CountedWork(msgspec.Struct, frozen=True):
@@ -83,6 +84,7 @@ class PersonMark(msgspec.Struct, frozen=True):
         current, replaced, undone = order_attempts(graded, attempt)
         current.sort(key=_rank_key, reverse=True)
         late_paths = {grade.path for student, grade in graded if student.is_late}
+        dated_paths = {grade.path for student, grade in graded if student.attempt}
         points: dict[Assignment, int | float] = {}
         counted: dict[str, CountedWork] = {}
         for kind in dict.fromkeys(grade.kind for grade in current):
@@ -92,7 +94,7 @@ class PersonMark(msgspec.Struct, frozen=True):
                 [grade for grade in replaced if kind is None or grade.kind in (kind, None)],
                 [grade for grade in undone if kind is None or grade.kind in (kind, None)],
             )
-            counted[kind or ""] = attempts.describe_counted(attempt, late_paths)
+            counted[kind or ""] = attempts.describe_counted(attempt, late_paths, dated_paths)
             if kind and attempts.best.sections:
                 points[kind] = attempts.best.points
         return cls(
@@ -157,17 +159,22 @@ class _Attempts(NamedTuple):
         """The attempt that counts."""
         return self.current[0]
 
-    def describe_counted(self, rule: CountedAttempt, late_paths: Set[str]) -> CountedWork:
+    def describe_counted(
+        self, rule: CountedAttempt, late_paths: Set[str], dated_paths: Set[str]
+    ) -> CountedWork:
         """Return the facts about the attempt that counts."""
         best = self.best
         other = find_other_attempt(best, self.current, self.replaced) if rule == "last" else None
+        doubt = self._describe_ungraded_attempt() or self._describe_unbuilt_last_attempt(other)
+        if not doubt and best.path not in dated_paths:
+            doubt = self._describe_partial_last_attempt()
         unclear_return = self._describe_return()
         # A correction must be for both versions, so that one from before the return is no answer.
         deciding = [*self.current, *self.undone] if unclear_return else self.current
         return CountedWork(
             path=best.path,
             max=best.maximum,
-            doubt=self._describe_ungraded_attempt() or self._describe_unbuilt_last_attempt(other),
+            doubt=doubt,
             submissions=len(self.current) + len(self.replaced),
             unused=[file.path for file in best.files if file.is_own_work and not file.is_used],
             is_last=bool(self.replaced) and len(self.current) == 1,
@@ -199,6 +206,25 @@ class _Attempts(NamedTuple):
             return f"{worst.path}: {worst.problem}"
         return ""
 
+    def _describe_partial_last_attempt(self) -> str:
+        """Return a doubt if the last attempt may be meant to complete a better, earlier one.
+
+        That is likely if it is a single file, or if each attempt has a file that the other lacks.
+        """
+        names = _list_used_names(self.best)
+        for old in self.replaced:
+            lacking = _list_used_names(old) - names
+            is_better = bool(old.sections) and old.points > self.best.points
+            is_part = len(names) == 1 and (bool(self.best.missing) or names < _list_used_names(old))
+            is_addition = bool(set(old.missing) - set(self.best.missing))
+            if is_better and lacking and (is_part or is_addition):
+                return (
+                    f"the last attempt lacks {join_words(sorted(lacking))}, with which {old.path} "
+                    f"earns {old.points:g} points. If it only completes that work, add the "
+                    "student's whole folder"
+                )
+        return ""
+
     def _describe_unbuilt_last_attempt(self, other: OtherAttempt | None) -> str:
         """A last attempt that does not build is a doubt if an earlier one earns more points.
 
@@ -210,6 +236,10 @@ class _Attempts(NamedTuple):
                 f"{other.points:g} points; withdraw or remove the attempt that should not count"
             )
         return ""
+
+
+def _list_used_names(grade: GradedLogSet) -> set[str]:
+    return {basename(file.path) for file in grade.files if file.is_used}
 
 
 def _show_points(grade: GradedLogSet) -> str:

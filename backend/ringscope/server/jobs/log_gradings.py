@@ -123,10 +123,10 @@ class LogGradings:
                     continued=continued,
                 )
                 results = list(worker.results(grade_logs(upload, self._limits)))
+            if continued:
+                return self.store_continued(results, new_id(), caller.is_connected)
             if not caller.is_connected():
                 raise ClientDisconnectedError
-            if continued:
-                return self.store_continued(results, new_id())
             return self.store(results, list(logs), caller)
 
     @contextmanager
@@ -162,14 +162,21 @@ class LogGradings:
         finally:
             self._continued.remove(grading)
 
-    def store_continued(self, results: _Results, upload: str) -> GzippedGrading:
-        """Store the `results` of the upload with the id `upload` in the place of their class."""
+    def store_continued(
+        self, results: _Results, upload: str, is_wanted: Callable[[], bool]
+    ) -> GzippedGrading:
+        """Store the `results` of the upload with the id `upload` in the place of their class.
+
+        Raises `ClientDisconnectedError`, and stores nothing, if `is_wanted()` is false by then.
+        """
         graded, logs, kept = _split_results(results)
         assert kept is not None
         while True:
             # Staff may correct the class during the grading, and even while this task runs.
             content = self.find(graded.id).content
             [joined] = self._workers.results(continue_class(graded, content, upload), small=True)
+            if not is_wanted():
+                raise ClientDisconnectedError
             if self.find(graded.id).content == content:
                 self._storage.renew(joined, logs, kept)
                 return GzippedGrading(joined.id, joined.content)

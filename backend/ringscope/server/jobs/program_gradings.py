@@ -5,7 +5,7 @@ import hashlib
 import os
 import tempfile
 from collections.abc import Iterator, Mapping, Sequence
-from contextlib import ExitStack
+from contextlib import ExitStack, suppress
 from math import inf
 from pathlib import Path
 
@@ -30,7 +30,7 @@ from ringscope.server.jobs.staff_choices import ClassFacts
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict, not_found, unauthorized
-from ringscope.server.runtime import Runtime
+from ringscope.server.runtime import ClientDisconnectedError, Runtime
 from ringscope.server.storage.log_storage import ArchivedLog, GradedUpload, KeptBook, LogStorage
 from ringscope.server.wire.submissions import ProgramGrading
 
@@ -178,10 +178,16 @@ class ProgramGradingJobs(Jobs[ProgramGrading]):
                 yield replace(grading, done=result.done, total=result.total)
             else:
                 graded.append(result)
-        if grading.grading == grading.job:
+
+        def is_running() -> bool:
+            running = self._running.get(grading.job)
+            return running is not None and not running.is_ending
+
+        if grading.grading != grading.job:
+            with suppress(ClientDisconnectedError):  # The job was cancelled at its very end.
+                self._logs.store_continued(graded, grading.job, is_running)
+        elif is_running():
             self._logs.store(graded, names, caller)
-        else:
-            self._logs.store_continued(graded, grading.job)
 
     def _store(self, ended: ProgramGrading) -> bool:
         return ended.state == "done"  # `_states` has already stored a successful job.

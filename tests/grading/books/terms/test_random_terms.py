@@ -113,9 +113,12 @@ def list_sources(work):
 
 
 def list_logs(work):
-    tests = list(course.POINTS["mp2"])[: work.solved]
+    solved = list(course.POINTS["mp2"])[: work.solved]
     own_line = f"\n 1.0.0.0:0 [699] version {work.version}\n"
-    return {f"{test}.log": golden(test) + own_line for test in tests}
+    return {
+        f"{test}.log": (golden(test) if test in solved else "131") + own_line
+        for test in course.POINTS["mp2"]
+    }
 
 
 def write_archive(name, attempts, list_files):

@@ -324,7 +324,9 @@ def _list_attempts(folders: Sequence[LogFolder]) -> list[list[LogFolder]]:
         together = [folder for folder in folders if number in folder.student.hand_ins]
         for attempt in _group_distinct(together):
             paths = tuple(folder.path for folder in attempt)
-            attempts[paths] = attempt
+            # An old download has only some of the folders that have completed each other since.
+            paths = next((known for known in attempts if set(paths) < set(known)), paths)
+            attempts.setdefault(paths, attempt)
             numbers[paths].append(number)
     return [
         [
