@@ -1,5 +1,6 @@
 <script lang="ts">
   /** The grades that one hand-in has changed or added. Lower grades and doubts stand out, also in a closed list. */
+  import { joinWords } from "../run/phrasing";
   import type { HandIn } from "../wire";
   import { concernOf, describeChange, groupChanges } from "./handIns";
 
@@ -31,6 +32,9 @@
 {:else}
   <p class="quiet">It has changed no grade.</p>
 {/each}
+{#if handIn.outdated?.length}
+  <p class="wrap">Its work by {joinWords(handIn.outdated)} does not count, because the class has later work.</p>
+{/if}
 
 <style>
   summary {

@@ -19,6 +19,7 @@ from ringscope.grading.books.corrections import Correction
 from ringscope.grading.books.counted_attempt import order_attempts
 from ringscope.grading.books.hand_ins import ChangedGrade, HandIn
 from ringscope.grading.books.mark_sheet import MarkSheet
+from ringscope.support.intake.trees import Student
 
 POINTS = {"good": 90, "bad": 58, "poor": 10, "fine": 90}
 
@@ -105,6 +106,19 @@ def test_member_who_has_left_a_group_keeps_its_work():
         work_of(in_hand_in(1, TEAM), 90, work="a"), work_of(in_hand_in(2), 60, work="b")
     )
     assert (points_of(sheet), points_of(sheet, BOB)) == ({"mp2": 60}, {"mp2": 90})
+
+
+@pytest.mark.parametrize(("mailed", "teammate"), [(90, None), (58, 58)])
+def test_work_that_one_member_has_mailed_may_be_that_of_the_group(mailed, teammate):
+    by_mail = Student("ann", "", "", members=ANN.people, hand_ins=(2,))
+    sheet = sheet_of(work_of(in_hand_in(1, TEAM), 58, work="a"), work_of(by_mail, mailed, work="b"))
+    assert (points_of(sheet), points_of(sheet, BOB)) == ({"mp2": mailed}, {"mp2": teammate})
+
+
+def test_hand_in_names_the_students_whose_work_is_older_than_that_in_the_book():
+    attempts = attempts_of("good@2", "bad@1", "poor@3")
+    hand_ins = MarkSheet.of_logs(attempts, None, hand_ins=list(map(HandIn, (1, 2, 3)))).hand_ins
+    assert [hand_in.outdated for hand_in in hand_ins] == [[], ["Ann (1)"], []]
 
 
 def test_return_to_an_earlier_version_is_in_doubt_unless_both_earn_the_same():

@@ -63,7 +63,7 @@ def test_first_hand_in_of_a_book_that_kept_no_work_is_compared_with_its_last_gra
 def test_changed_maximum_and_lost_students_are_warnings():
     maximum, lost = describe_changes(class_of(ANN, BOB), class_of(ANN, maxima={"mp2": 120}))
     assert "from 90 to 120" in maximum
-    assert "1 student of the last grading has no work" in lost
+    assert "no work now: Bob." in lost
 
 
 def test_points_of_an_assignment_that_is_not_exported_are_not_compared():
@@ -120,13 +120,13 @@ def test_two_gradings_are_of_one_class_if_they_share_half_of_the_smaller(
 ):
     earlier = EarlierGrading.of(class_of(ANN, BOB, CY))
     assert earlier.is_same_class(class_of(*students)) == is_same
-    assert earlier.count_left_out(class_of(*students)) == left_out
+    assert len(earlier.list_left_out(class_of(*students))) == left_out
 
 
 def test_student_who_is_only_on_the_roster_is_no_submitter():
     roster = roster_of(ANN, BOB, CY)
     earlier = EarlierGrading.of(class_of(ANN, BOB, roster=roster))
-    assert earlier.count_left_out(class_of(ANN, roster=roster)) == 1
+    assert len(earlier.list_left_out(class_of(ANN, roster=roster))) == 1
 
 
 def test_deleted_correction_is_missed_only_in_its_own_assignment():

@@ -15,7 +15,7 @@ from ringscope.grading.books.memory import GradingMemory, SeenWork, name_work
 from ringscope.grading.books.person_mark import PersonMark
 from ringscope.grading.students.roll_call import label_of
 from ringscope.grading.submissions.work_digest import NO_WORK, UNKNOWN_WORK, name_result
-from ringscope.support.phrasing import blank_unprintable, pluralize, verb
+from ringscope.support.phrasing import blank_unprintable, join_words
 
 
 class EarlierGrading(msgspec.Struct, frozen=True):
@@ -134,10 +134,10 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         shared = sum(not known.isdisjoint(mark.names) for mark in sheet.everybody)
         return 2 * shared >= min(len(sheet.everybody), len(self.students))
 
-    def count_left_out(self, sheet: MarkSheet) -> int:
-        """Return how many of the earlier submitters have no submission in `sheet`."""
-        present = {name for names in _list_students(sheet)[: len(sheet.marks)] for name in names}
-        return sum(present.isdisjoint(names) for names in self.submitters)
+    def list_left_out(self, sheet: MarkSheet) -> list[str]:
+        """Return a name of each earlier submitter who has no submission in `sheet`."""
+        present = {name for mark in sheet.marks for name in mark.names}
+        return [names[-1] for names in self.submitters if names and present.isdisjoint(names)]
 
     def describe_changes(self, sheet: MarkSheet, added: int) -> Iterator[str]:
         """Yield warnings about what `sheet` has changed or lost, apart from its new work.
@@ -159,9 +159,12 @@ class EarlierGrading(msgspec.Struct, frozen=True):
             yield blank_unprintable(
                 f"Warning: points have changed since the last grading: {listed}."
             )
-        if left_out := self.count_left_out(sheet):
-            students = pluralize(left_out, "student")
-            yield f"Warning: {students} of the last grading {verb(left_out)} no work now."
+        if left_out := self.list_left_out(sheet):
+            yield blank_unprintable(
+                f"Warning: these students of the last grading have no work now: "
+                f"{join_words(left_out)}. If you have imported their grades, clear them on your "
+                "platform."
+            )
 
     def _list_changes(self, sheet: MarkSheet) -> Iterator[ChangedGrade]:
         for mark, index in self.match_students(sheet):

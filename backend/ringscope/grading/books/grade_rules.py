@@ -5,8 +5,9 @@ grade" in `how-to/grade-a-class.md`. `MarkSheet._finalize` applies them in this 
 
 1. Full marks: `PersonWork._find_full_marks`.
 2. One attempt counts: `PersonMark.of` has chosen it. `PersonWork._find_earned` gives its points.
-3. Work that could not be graded is a doubt: `PersonWork.describe_ungraded_work` and
-   `describe_unmatched_work`. The exception is `PersonWork._has_full_marks`.
+3. Work that could not be graded is a doubt: `PersonWork.describe_ungraded_work`,
+   `describe_unmatched_work` and `describe_work_of_teammate`. The exception is
+   `PersonWork._has_full_marks`.
 4. A correction replaces the points: `apply_correction`. The exceptions are `doubt_unclear_person`,
    `doubt_other_result`, `doubt_other_maximum` and `is_far_above_maximum`.
 """
@@ -148,6 +149,23 @@ def describe_unmatched_work(
             return (
                 f"{basename(other.name)} matches nobody on the roster, but may be better work "
                 "by this student; if so, put it in place of this submission"
+            )
+    return ""
+
+
+def describe_work_of_teammate(
+    mark: PersonMark, kind: Assignment | None, others: Iterable[PersonMark]
+) -> str:
+    """Return a doubt if a teammate has sent newer work that may be the whole group's, or ""."""
+    if kind is None or kind not in mark.counted:
+        return ""
+    for other in others:
+        work = other.counted.get(kind, CountedWork())
+        is_different = other.points.get(kind) != mark.points.get(kind)
+        if is_different and mark.counted[kind].path in work.left_behind:
+            return (
+                f"{other.name}, who is in the same group, has newer work with other points; if it "
+                "is the group's work, add it in a folder that is named after the group"
             )
     return ""
 

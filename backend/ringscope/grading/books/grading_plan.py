@@ -34,7 +34,11 @@ from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grading.books.platform_tables import check_columns
 from ringscope.grading.books.stamped_table import is_sent_table, list_new_rows, stamp_table
 from ringscope.grading.books.stored_book import OPTION_NAMES, StoredBook
-from ringscope.grading.books.stored_columns import complete_columns, list_columns_to_store
+from ringscope.grading.books.stored_columns import (
+    check_same_column,
+    complete_columns,
+    list_columns_to_store,
+)
 from ringscope.grading.students.roster import read_roster
 from ringscope.grading.submissions.assignment import AssignmentSettings
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
@@ -195,7 +199,7 @@ class GradingPlan:
 
     def _check_download_is_intact(self, book: StoredBook) -> None:
         """Raise `IntakeError` if students are missing, and a download cannot be opened."""
-        if not book.grading.count_left_out(self._preview):
+        if not book.grading.list_left_out(self._preview):
             return
         for work in self.found.submissions:
             if work.folder in self._folders and work.folder.name in work.home.unopened:
@@ -250,6 +254,10 @@ class GradingPlan:
             self.settings.kinds, columns, corrections, replaces_grades=self.command.replace_grades
         )
         check_columns(choices, self.found.roster)
+        if self.book and self._store and self._store.added:
+            check_same_column(
+                choices, self._preview.assignments, self.found.roster, self.book.memory
+            )
         return choices
 
     # --- Before the runs --------------------------------------------------------------------------

@@ -4,6 +4,7 @@ A *hand-in* is the work of one command or upload. `hand_in_store` keeps that wor
 `counted_attempt` decides which attempt counts. This module has what staff see.
 """
 
+from collections import defaultdict
 from collections.abc import Iterator, Mapping, Sequence
 from typing import Literal
 
@@ -22,7 +23,7 @@ from ringscope.support.phrasing import blank_unprintable, join_words, pluralize
 #: The points that a student's work earns, before any correction. None means no work.
 Earned = float | Literal["in doubt"] | None
 type _Graded = Sequence[tuple[Student, GradedLogSet]]
-_MAX_NEW_STUDENTS = 10
+_MAX_NAMES = 10
 
 
 class ChangedGrade(msgspec.Struct, frozen=True):
@@ -54,6 +55,8 @@ class HandIn(msgspec.Struct, frozen=True):
         name: The names of the files and folders, only for display. It is "" if they are not known.
         is_withdrawn: Whether staff have taken it back, so that its work does not count.
         changes: The grades that differ from those of the earlier hand-ins alone.
+        outdated: The students whose work in it did not count, because the platform's dates show
+            that the book already had later work.
     """
 
     number: int
@@ -61,6 +64,7 @@ class HandIn(msgspec.Struct, frozen=True):
     name: str = ""
     is_withdrawn: bool = False
     changes: Sequence[ChangedGrade] = ()
+    outdated: Sequence[str] = ()
 
     def describe(self) -> str:
         """Return sentences for staff that name each grade that this hand-in has changed."""
@@ -76,10 +80,14 @@ class HandIn(msgspec.Struct, frozen=True):
         new = dict.fromkeys(change.student for change in self.changes if change.before is None)
         effects = []
         if new:
-            effects.append(f"has the first work of {join_words(list(new), _MAX_NEW_STUDENTS)}")
+            effects.append(f"has the first work of {join_words(list(new), _MAX_NAMES)}")
         if changed:
             effects.append(f"has changed {pluralize(len(changed), 'grade')}: {'; '.join(changed)}")
-        return ". It ".join(effects) or "has changed no grade"
+        effects = effects or ["has changed no grade"]
+        if self.outdated:
+            names = join_words(self.outdated, _MAX_NAMES)
+            effects.append(f"has older work by {names}, which does not count")
+        return ". It ".join(effects)
 
 
 def with_changes(
@@ -93,6 +101,7 @@ def with_changes(
     The changes are computed and not recorded, so they are also right after a withdrawal.
     """
     changes: dict[int, list[ChangedGrade]] = {hand_in.number: [] for hand_in in hand_ins}
+    outdated: dict[int, list[str]] = defaultdict(list)
     for who, graded in people.items():
         before: dict[Assignment, Earned] = {}
         for number in _list_differing(graded):
@@ -103,7 +112,20 @@ def with_changes(
                     change = ChangedGrade(label_of(who), kind, before.get(kind), after.get(kind))
                     changes[number].append(change)
             before = after
-    return [replace(hand_in, changes=changes[hand_in.number]) for hand_in in hand_ins]
+            if rule == "last" and _is_outdated(graded, number, mark):
+                outdated[number].append(label_of(who))
+    return [
+        replace(hand_in, changes=changes[hand_in.number], outdated=outdated[hand_in.number])
+        for hand_in in hand_ins
+    ]
+
+
+def _is_outdated(graded: _Graded, number: int, mark: PersonMark) -> bool:
+    """Return whether dated work that the book had before hand-in `number` is later than its own."""
+    counted = {work.path for work in mark.counted.values()}
+    dates = [student.attempt for student, _ in graded if number in student.hand_ins]
+    later = [student.attempt for student, grade in graded if grade.path in counted]
+    return all(dates) and max(dates) < max(later, default="")
 
 
 def _list_differing(graded: _Graded) -> Iterator[int]:

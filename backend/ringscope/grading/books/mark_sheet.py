@@ -387,6 +387,11 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         return found
 
     @cached_property
+    def _with_own_newer_work(self) -> list[PersonMark]:
+        """The members of groups whose own work has replaced that of their group."""
+        return [m for m in self.marks if any(work.left_behind for work in m.counted.values())]
+
+    @cached_property
     def final_grades(self) -> dict[Member, dict[Assignment | None, FinalGrade]]:
         """The final grades by person and assignment.
 
@@ -407,6 +412,8 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
             if not doubt:
                 namesakes = self._unmatched_work.get(mark.who, ())
                 doubt = rules.describe_unmatched_work(mark, kind, namesakes)
+            if not doubt:
+                doubt = rules.describe_work_of_teammate(mark, kind, self._with_own_newer_work)
             grade = work.grade(kind, self.maxima, doubt)
             if mark.who in self.decisions.unclear:
                 yield rules.doubt_unclear_person(grade)

@@ -3,7 +3,7 @@
 The manual states the rules under "Attempts" in `reference/submissions.md`.
 """
 
-from collections.abc import Mapping, Sequence, Set
+from collections.abc import Mapping, Sequence
 from posixpath import basename
 from typing import NamedTuple
 
@@ -32,6 +32,8 @@ class CountedWork(msgspec.Struct, frozen=True):
         digests: The content of each submission that may count. Releases up to 0.13 stored none.
         is_late: Whether the platform marks this submission as late.
         unclear_return: Why it is unclear that this earlier work should count again, or "".
+        left_behind: The paths of a group's attempts that this work replaces for one member only,
+            although no platform shows that the member has left the group.
     """
 
     path: str = ""
@@ -44,6 +46,7 @@ class CountedWork(msgspec.Struct, frozen=True):
     digests: Sequence[str] = ()
     is_late: bool = False
     unclear_return: str = ""
+    left_behind: Sequence[str] = ()
 
 
 class PersonMark(msgspec.Struct, frozen=True):
@@ -83,8 +86,7 @@ class PersonMark(msgspec.Struct, frozen=True):
         """
         current, replaced, undone = order_attempts(graded, attempt)
         current.sort(key=_rank_key, reverse=True)
-        late_paths = {grade.path for student, grade in graded if student.is_late}
-        dated_paths = {grade.path for student, grade in graded if student.attempt}
+        students = {grade.path: student for student, grade in graded}
         points: dict[Assignment, int | float] = {}
         counted: dict[str, CountedWork] = {}
         for kind in dict.fromkeys(grade.kind for grade in current):
@@ -94,7 +96,7 @@ class PersonMark(msgspec.Struct, frozen=True):
                 [grade for grade in replaced if kind is None or grade.kind in (kind, None)],
                 [grade for grade in undone if kind is None or grade.kind in (kind, None)],
             )
-            counted[kind or ""] = attempts.describe_counted(attempt, late_paths, dated_paths)
+            counted[kind or ""] = attempts.describe_counted(attempt, students)
             if kind and attempts.best.sections:
                 points[kind] = attempts.best.points
         return cls(
@@ -160,14 +162,18 @@ class _Attempts(NamedTuple):
         return self.current[0]
 
     def describe_counted(
-        self, rule: CountedAttempt, late_paths: Set[str], dated_paths: Set[str]
+        self, rule: CountedAttempt, students: Mapping[str, Student]
     ) -> CountedWork:
-        """Return the facts about the attempt that counts."""
+        """Return the facts about the attempt that counts. `students` has the owner of each path."""
         best = self.best
+        owner = students[best.path]
         other = find_other_attempt(best, self.current, self.replaced) if rule == "last" else None
         doubt = self._describe_ungraded_attempt() or self._describe_unbuilt_last_attempt(other)
-        if not doubt and best.path not in dated_paths:
+        if not doubt and not owner.attempt:
             doubt = self._describe_partial_last_attempt()
+        left_behind = []
+        if not owner.platform and len(owner.people) == 1:
+            left_behind = [old.path for old in self.replaced if len(students[old.path].people) > 1]
         unclear_return = self._describe_return()
         # A correction must be for both versions, so that one from before the return is no answer.
         deciding = [*self.current, *self.undone] if unclear_return else self.current
@@ -180,8 +186,9 @@ class _Attempts(NamedTuple):
             is_last=bool(self.replaced) and len(self.current) == 1,
             other=other,
             digests=[grade.work for grade in deciding],
-            is_late=best.path in late_paths,
+            is_late=owner.is_late,
             unclear_return=unclear_return,
+            left_behind=left_behind,
         )
 
     def _describe_return(self) -> str:

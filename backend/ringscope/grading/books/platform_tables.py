@@ -8,6 +8,7 @@ the platform's own export, to find the right column, scale the points and keep e
 import csv
 from collections.abc import Iterable, Iterator, Mapping, Sequence
 from contextlib import suppress
+from itertools import product
 from typing import TextIO
 
 import msgspec
@@ -96,7 +97,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
             notes.append(
                 f"Warning: the table leaves out these students, because {self.platform} has a "
                 f"grade that is not from this grade book: {grades}. To replace one, enter a new "
-                "correction. To replace all, use --replace-grades."
+                "correction. To replace all, use --replace-grades (in REST, replaces_grades)."
             )
         if changes := [change for change in self.changes if not change.is_ours]:
             grades = pluralize(len(changes), "grade")
@@ -220,7 +221,7 @@ def _describe_export(export: Export) -> PlatformTable:
         changes=list(_list_changes(export)),
         remarks=[*_list_notes_on_columns(export), *_list_notes_on_people(export)],
         maxima={column.title: column.worth for column in columns if column.worth},
-        doubts=_list_doubts(export.sheet, export.platform),
+        doubts=[*_list_doubts(export.sheet, export.platform), *_describe_withdrawn(export)],
         kept=[
             GradeChange(label_of(grade.who), grade.title, grade.existing, grade.cell)
             for grade in export.kept
@@ -256,6 +257,25 @@ def _list_doubts(sheet: MarkSheet, platform: str) -> list[str]:
         "Some students submitted only the other assignment. Use --kind to specify which "
         "assignment the table should contain."
     ]
+
+
+def _describe_withdrawn(export: Export) -> Iterator[str]:
+    """Yield a doubt about our grades on the platform whose students have no work any more."""
+    sheet = export.sheet
+    if not any(hand_in.is_withdrawn for hand_in in sheet.hand_ins):
+        return
+    grades = []
+    for mark, column in product(sheet.everybody, export.columns):
+        existing = export.find_existing_grade(mark.who, column)
+        has_grade = bool(column.list_finals(sheet.final_grades.get(mark.who, {})))
+        if existing and not has_grade and export.sent[column.title].is_ours(mark.who, existing):
+            grades.append(f"{label_of(mark.who)} has {existing}")
+    if grades:
+        yield (
+            f"{export.platform} still has grades for work that is withdrawn: {'; '.join(grades)}. "
+            f"Enter a correction, or clear the grade in {export.platform} and export the roster "
+            "again."
+        )
 
 
 def _list_notes_on_columns(export: Export) -> Iterator[str]:

@@ -6,7 +6,13 @@ from contextlib import suppress
 from ringscope.checking.course.official import Assignment
 from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
 from ringscope.grading.books.memory import GradingMemory
-from ringscope.grading.books.platform_columns import NEW_COLUMN, find_same_column
+from ringscope.grading.books.platform_columns import (
+    NEW_COLUMN,
+    extract_id,
+    find_chosen_column,
+    find_same_column,
+    roster_of,
+)
 from ringscope.grading.books.platform_tables import check_columns
 from ringscope.grading.books.stored_book import ASSIGNMENT_FILE, ROSTER_COPY, StoredBook
 from ringscope.grading.students.roster import Roster, read_roster
@@ -37,6 +43,27 @@ def list_columns_to_store(book: StoredBook, sheet: MarkSheet) -> tuple[str, ...]
         if title := chosen.get(kind) or chosen.get(None):
             titles[kind] = title
     return tuple(f"{kind}={title}" for kind, title in titles.items())
+
+
+def check_same_column(
+    choices: StaffChoices, kinds: Sequence[Assignment], roster: Roster | None, memory: GradingMemory
+) -> None:
+    """Raise `IntakeError` if `choices` have another Canvas column than the book has filled so far.
+
+    Call this for new work. Together, they suggest a final submission in the book of a checkpoint.
+    """
+    for kind in kinds:
+        title = choices.titles.get(kind) or choices.titles.get(None)
+        earlier = memory.columns.get(kind, "")
+        if not (title and earlier):
+            continue
+        heading = find_chosen_column(title, roster_of(roster, "canvas")) or NEW_COLUMN
+        if extract_id(heading) != extract_id(earlier):
+            raise IntakeError(
+                f"the grades so far went into the column {earlier}, but this new work is for "
+                f"{title}. For another deadline, begin a new grade book or class. Otherwise change "
+                "the column first, without new work"
+            )
 
 
 def _find_title(book: StoredBook, kind: Assignment, title: str, roster: Roster | None) -> str:

@@ -20,7 +20,7 @@ from ringscope.grading.books.earlier_grading import EarlierGrading
 from ringscope.grading.books.grade_book import GradeBook
 from ringscope.grading.books.hand_in_store import HandInStore
 from ringscope.grading.books.mark_sheet import MarkSheet, StaffChoices
-from ringscope.grading.books.stored_columns import find_stored_title
+from ringscope.grading.books.stored_columns import check_same_column, find_stored_title
 from ringscope.grading.students.roll_call import label_of
 from ringscope.grading.students.roster import Roster
 from ringscope.grading.submissions.assignment import list_common_kinds
@@ -141,6 +141,11 @@ class ClassBook:
         _check_assignment(self.sheet, list_common_kinds([work.kind] for work in given if work.kind))
         ungraded = ((logs.student, GradedLogSet(logs.path, None)) for logs in found.sets)
         self._check_complete(self.sheet, MarkSheet.of_logs(ungraded, found.roster))
+
+    def check_column(self, choices: StaffChoices, roster: Roster | None) -> None:
+        """Raise `IntakeError` if the upload has added a hand-in, and names another column."""
+        if self.sheet and self._has_files and self.store.added:
+            check_same_column(choices, self.sheet.assignments, roster, self.sheet.memory)
 
     def _check_complete(self, earlier: MarkSheet, sheet: MarkSheet) -> None:
         if self._has_files:

@@ -171,6 +171,7 @@ def _find_logs(
         kept_logs = KeptLogs(book.store, finder, list(files), roster)
         log_class = finder.finish()
         book.check_logs(kept_logs.given, log_class)
+        book.check_column(upload.choices, roster)
     # Earlier attempts are graded again, but must not use up the limit.
     last = max((log_set.student.hand_ins[-1] for log_set in log_class.sets), default=0)
     uploaded = sum(last in log_set.student.hand_ins for log_set in log_class.sets)

@@ -250,6 +250,7 @@ def _read(
         _check_class_size(len(uploaded.submissions), upload.most)
         class_book.check_programs(uploaded, named_kinds)
         class_book.store.add(uploaded, names)
+        class_book.check_column(choices, roster)
     # A class has one result for all of its assignments, so no work is left out.
     found = class_book.store.collect(roster).with_roster(roster)
 

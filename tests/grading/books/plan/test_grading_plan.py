@@ -473,7 +473,7 @@ def test_new_book_has_the_memory_and_the_notes_of_the_last_grading(give_class):
     plan = plan_of(book=BOOK)
     changed, left_out, deleted, reused = list_notes(plan)
     assert "ann from 70 to 60" in changed
-    assert "1 student of the last grading" in left_out
+    assert "no work now: cy." in left_out
     assert "They were for bob (80)" in deleted
     assert reused.startswith("Using --count")
     assert plan.make_book([], plan.options).memory.seen == plan.book.memory.seen != {}

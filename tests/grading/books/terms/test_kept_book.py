@@ -144,6 +144,25 @@ def test_return_to_an_earlier_version_is_in_doubt_until_staff_decide(name):
     assert grade(IN_BOOK)[:2] == (0, {"ann": "90", "bob": "90"})
 
 
+def test_imported_grade_of_withdrawn_work_is_a_problem_until_canvas_is_cleared():
+    grade(download(ann=PERFECT, bob=WEAK), "--skeleton=mp2")
+    written(Path("mailed/dan"), PERFECT)
+    grade("mailed", f"--book={BOOK}")
+    export_roster(ann="90", bob="10", dan="90")
+    result = grade(f"--book={BOOK}", "--withdraw=2")
+    assert (result.exit_code, "withdrawn: dan (104) has 90" in result.stderr) == (2, True)
+    export_roster(ann="90", bob="10")
+    assert grade(f"--book={BOOK}").exit_code == 1
+
+
+def test_new_work_for_another_column_is_refused_but_the_column_alone_can_change():
+    export_roster(titles=["Checkpoint (7)", "Final (8)"])
+    grade(download(ann=WEAK, bob=WEAK), "--skeleton=mp2", "--column=Checkpoint")
+    final = download(uploads={"ann": 1}, ann=PERFECT)
+    assert grade(final, f"--book={BOOK}", "--column=Final")[:2] == (2, None)
+    assert grade(f"--book={BOOK}", "--column=Final").cells == {"ann": "10", "bob": "10"}
+
+
 def test_best_attempt_may_be_in_an_earlier_hand_in():
     grade(download(ann=WEAK, bob=PERFECT), "--skeleton=mp2")
     later = download(uploads={"ann": 1, "bob": 1}, ann=PERFECT, bob=WEAK)
