@@ -19,6 +19,7 @@ from ringscope.grading.books.corrections import Correction
 from ringscope.grading.books.counted_attempt import order_attempts
 from ringscope.grading.books.hand_ins import ChangedGrade, HandIn
 from ringscope.grading.books.mark_sheet import MarkSheet
+from ringscope.grading.students.roster import Enrolled, Roster
 from ringscope.support.intake.trees import Student
 
 POINTS = {"good": 90, "bad": 58, "poor": 10, "fine": 90}
@@ -113,6 +114,23 @@ def test_work_that_one_member_has_mailed_may_be_that_of_the_group(mailed, teamma
     by_mail = Student("ann", "", "", members=ANN.people, hand_ins=(2,))
     sheet = sheet_of(work_of(in_hand_in(1, TEAM), 58, work="a"), work_of(by_mail, mailed, work="b"))
     assert (points_of(sheet), points_of(sheet, BOB)) == ({"mp2": mailed}, {"mp2": teammate})
+
+
+@pytest.mark.parametrize(("group", "teammate"), [("Team 1", None), ("Team 2", 58)])
+def test_group_whose_members_have_their_own_copies_is_known_from_the_roster(group, teammate):
+    roster = Roster(
+        [Enrolled("Ann", "1", group="Team 1"), Enrolled("Bob", "2", group=group)], "Canvas"
+    )
+    by_mail = Student("ann", "", "", members=ANN.people, hand_ins=(2,))
+    sheet = MarkSheet.of_logs(
+        [
+            (in_hand_in(1), graded("ann", 58, work="a")),
+            (in_hand_in(1, BOB), graded("bob", 58, work="a")),
+            (by_mail, graded("mail", 90, work="b")),
+        ],
+        roster,
+    )
+    assert (points_of(sheet), points_of(sheet, BOB)) == ({"mp2": 90}, {"mp2": teammate})
 
 
 def test_hand_in_names_the_students_whose_work_is_older_than_that_in_the_book():

@@ -154,15 +154,15 @@ def describe_unmatched_work(
 
 
 def describe_work_of_teammate(
-    mark: PersonMark, kind: Assignment | None, others: Iterable[PersonMark]
+    mark: PersonMark, kind: Assignment | None, teammates: Iterable[PersonMark]
 ) -> str:
     """Return a doubt if a teammate has sent newer work that may be the whole group's, or ""."""
     if kind is None or kind not in mark.counted:
         return ""
-    for other in others:
-        work = other.counted.get(kind, CountedWork())
-        is_different = other.points.get(kind) != mark.points.get(kind)
-        if is_different and mark.counted[kind].path in work.left_behind:
+    for other in teammates:
+        left_behind = other.counted.get(kind, CountedWork()).left_behind
+        had_same_work = not set(mark.counted[kind].digests).isdisjoint(left_behind)
+        if had_same_work and other.points.get(kind) != mark.points.get(kind):
             return (
                 f"{other.name}, who is in the same group, has newer work with other points; if it "
                 "is the group's work, add it in a folder that is named after the group"

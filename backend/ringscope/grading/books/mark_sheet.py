@@ -387,9 +387,17 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         return found
 
     @cached_property
-    def _with_own_newer_work(self) -> list[PersonMark]:
-        """The members of groups whose own work has replaced that of their group."""
-        return [m for m in self.marks if any(work.left_behind for work in m.counted.values())]
+    def _teammates(self) -> dict[Member, list[PersonMark]]:
+        """The people who share a submission or a group on the roster with each person."""
+        teams = defaultdict(list)
+        for mark, enrolled in self._class_list.people:
+            for name in {*mark.paths, enrolled.group} - {""}:
+                teams[name].append(mark)
+        teammates = defaultdict(list)
+        for team in teams.values():
+            for mark in team:
+                teammates[mark.who] += [other for other in team if other is not mark]
+        return teammates
 
     @cached_property
     def final_grades(self) -> dict[Member, dict[Assignment | None, FinalGrade]]:
@@ -413,7 +421,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
                 namesakes = self._unmatched_work.get(mark.who, ())
                 doubt = rules.describe_unmatched_work(mark, kind, namesakes)
             if not doubt:
-                doubt = rules.describe_work_of_teammate(mark, kind, self._with_own_newer_work)
+                doubt = rules.describe_work_of_teammate(mark, kind, self._teammates[mark.who])
             grade = work.grade(kind, self.maxima, doubt)
             if mark.who in self.decisions.unclear:
                 yield rules.doubt_unclear_person(grade)

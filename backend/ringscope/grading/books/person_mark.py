@@ -32,8 +32,8 @@ class CountedWork(msgspec.Struct, frozen=True):
         digests: The content of each submission that may count. Releases up to 0.13 stored none.
         is_late: Whether the platform marks this submission as late.
         unclear_return: Why it is unclear that this earlier work should count again, or "".
-        left_behind: The paths of a group's attempts that this work replaces for one member only,
-            although no platform shows that the member has left the group.
+        left_behind: The digests of the attempts that this work has replaced, if it is one person's
+            and comes from no platform. The person's teammates may still have those attempts.
     """
 
     path: str = ""
@@ -173,7 +173,7 @@ class _Attempts(NamedTuple):
             doubt = self._describe_partial_last_attempt()
         left_behind = []
         if not owner.platform and len(owner.people) == 1:
-            left_behind = [old.path for old in self.replaced if len(students[old.path].people) > 1]
+            left_behind = [old.work for old in self.replaced]
         unclear_return = self._describe_return()
         # A correction must be for both versions, so that one from before the return is no answer.
         deciding = [*self.current, *self.undone] if unclear_return else self.current

@@ -170,7 +170,7 @@ def test_older_book_warns_of_a_changed_maximum_and_of_students_who_are_left_out(
     forget_assignment()
     assert "from 120 to 90" in grade_mp2().stderr
     make_book_old("0.13")
-    assert "2 students of the last grading" in grade(download(cyd=PERFECT), IN_BOOK).stderr
+    assert "no work now: ann and bob" in grade(download(cyd=PERFECT), IN_BOOK).stderr
 
 
 @pytest.mark.parametrize("file", ["report.pdf", "MP2Node.h", "MP2Node.cpp"])
