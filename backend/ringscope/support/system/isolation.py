@@ -16,12 +16,13 @@ import shutil
 import signal
 import stat
 import subprocess
+import sys
 from collections.abc import Iterable, Mapping, Sequence
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
 
-from ringscope.support.system.visible import Visible
+from ringscope.support.system.visible import Visible, is_root
 
 #: Bubblewrap exits with 1 if it cannot set up a sandbox. So the shell in the sandbox reports a
 #: command's exit code 1 as another code.
@@ -45,7 +46,7 @@ def bubblewrap_prefix(
         is_for_other_user: Whether root will start the command as an unprivileged user.
     """
     namespaces = ["--unshare-all"]
-    if not is_for_other_user and os.geteuid() == 0 and any(map(_is_in_private_folder, mounts)):
+    if not is_for_other_user and is_root() and any(map(_is_in_private_folder, mounts)):
         # In a new user namespace, root could not mount this path. This happens with `sudo`.
         namespaces = ["--unshare-ipc", "--unshare-pid", "--unshare-net", "--unshare-uts"]
     options = [*namespaces, "--die-with-parent", "--as-pid-1", "--cap-drop", "ALL"]
@@ -166,6 +167,8 @@ class Isolation:
 
     def kill_service(self, process: "subprocess.Popen[bytes]") -> None:
         """Kill a command from `wrap_service` with the processes that it started, and wait."""
+        if sys.platform == "win32":
+            raise NotImplementedError("Windows runs no C++ and no programs")
         is_running = self.has_bubblewrap and process.poll() is None
         # If we killed bubblewrap too, the sandbox's first process would become an orphan. In many
         # containers, nobody reaps those.

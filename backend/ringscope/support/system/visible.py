@@ -161,6 +161,11 @@ def _is_reachable(path: Path) -> bool:
     """
     try:
         path.stat()
-        return os.geteuid() != 0 or all(up.stat().st_mode & stat.S_IXOTH for up in path.parents)
+        return not is_root() or all(up.stat().st_mode & stat.S_IXOTH for up in path.parents)
     except OSError:
         return False
+
+
+def is_root() -> bool:
+    """Return whether this process runs as root."""
+    return sys.platform != "win32" and os.geteuid() == 0

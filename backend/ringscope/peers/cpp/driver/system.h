@@ -104,8 +104,10 @@ template <void (*print)(const char *, size_t)> FILE *file_that_calls() {
 
 inline void restart_with_fixed_addresses(char **arguments) {
   // In a sandbox of root, the kernel may clear the flag at each start, so we restart only once.
+  if (getenv("RINGSCOPE_RESTARTED")) return;
+  setenv("RINGSCOPE_RESTARTED", "1", 1);
   int old = personality(0xffffffff);
-  if (!arguments[1] && !(old & ADDR_NO_RANDOMIZE) && personality(old | ADDR_NO_RANDOMIZE) != -1)
-    execl(arguments[0], arguments[0], "again", (char *)0);
+  if (!(old & ADDR_NO_RANDOMIZE) && personality(old | ADDR_NO_RANDOMIZE) != -1)
+    execv(arguments[0], arguments);
 }
 #endif
