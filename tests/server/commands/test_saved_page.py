@@ -71,7 +71,7 @@ def test_saving_a_page_without_a_built_frontend_gives_a_hint(
 def test_saved_page_contains_the_whole_run_unless_the_run_is_too_long(
     client: FlaskClient, monkeypatch: pytest.MonkeyPatch, text: str, query: str, saved: str
 ) -> None:
-    def summary(run: SavedRun) -> str:
+    def summary(run: SavedRun, *, with_code: bool) -> str:
         return f"{len(run.pictures) - 1} {run.info.state} {len(run.history.operations)}"
 
     monkeypatch.setattr(explanations, "saved_page", summary)
@@ -107,6 +107,8 @@ def test_saved_page_has_the_result_that_an_earlier_release_gave(
     grade["verdict"].update(outcome="failed", cause=None)
     given = msgspec.convert(grade, RunGrade)
     monkeypatch.setattr(RunManager, "_find_given_grade", lambda self, run: given)
-    monkeypatch.setattr(explanations, "saved_page", lambda run: run.grades[-1].verdict.outcome)
+    monkeypatch.setattr(
+        explanations, "saved_page", lambda run, with_code: run.grades[-1].verdict.outcome
+    )
     with application(config) as client:
         assert client.get(f"/api/runs/{run}/run.html").text == "failed"

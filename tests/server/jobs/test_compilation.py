@@ -15,6 +15,7 @@ from tests.server.conftest import serving
 from tests.waiting import PATIENCE, wait_until
 
 import ringscope
+from ringscope.notebook.serving.client import Client
 from ringscope.notebook.serving.process import _report_compilation
 from ringscope.support.kernel import extension
 from ringscope.support.system.files import holding_lock
@@ -87,7 +88,7 @@ def test_jobs_and_notebooks_are_told_at_once_that_they_must_wait(server, new_ser
     assert call(new_server, "/grade?wait=0.1", scenario="create").status_code == 202
     assert call(new_server, "/hunts", scenario="create").status_code == 202
     for host in server, new_server:
-        _report_compilation(SimpleNamespace(port=urlsplit(host.url).port))
+        _report_compilation(SimpleNamespace(client=Client(urlsplit(host.url).port)))
         assert ("compiling" in capsys.readouterr().err) == (host is new_server)
 
 

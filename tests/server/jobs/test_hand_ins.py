@@ -69,7 +69,8 @@ def test_resubmission_has_its_own_checks_and_logs(staff):
 @pytest.mark.parametrize("name", ["class.zip", "class (2).zip", "a.zip", "dropped.zip"])
 def test_later_work_counts_whatever_its_zip_is_called(staff, name):
     staff.upload({"class.zip": folders(ann=staff.good, bob=staff.good)})
-    grading = staff.upload({name: folders(ann=staff.good, bob=staff.weak)})
+    worse = staff.good | {"delete.log": "131\n"}
+    grading = staff.upload({name: folders(ann=staff.good, bob=worse)})
     assert (list_totals(grading), grading["problems"]) == ([43, 50], [])
     assert list_changes(grading) == {1: [(None, 50), (None, 50)], 2: [(50, 43)]}
 
