@@ -220,13 +220,16 @@ def test_repeated_table_adds_no_row_and_does_not_undo_a_newer_correction(staff):
 
 
 @only_logs
-def test_column_stays_until_an_upload_names_another(staff):
+def test_column_stays_until_an_upload_without_new_work_names_another(staff):
     roster = b"Student,ID,Section,Checkpoint (7),Final (8)\nPoints Possible,,,90,90\n"
     roster += b"Ann,101,A,,\nBob,102,A,,\n"
     staff.upload_class(roster=roster, column="Checkpoint")
     staff.upload_class(roster=roster)
     assert "Checkpoint (7)" in staff.export()
-    staff.upload({"submissions.zip": download(2, baybob=staff.good)}, column="8")
+    newer = {"submissions.zip": download(2, baybob=staff.good)}
+    assert staff.post(newer, column="8").status_code == 422
+    staff.upload(newer)
+    staff.upload(newer, column="8")
     assert ("Final (8)" in staff.export(), sorted(staff.points())) == (True, ["43", "50"])
 
 

@@ -393,7 +393,7 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         for mark, enrolled in self._class_list.people:
             for name in {*mark.paths, enrolled.group} - {""}:
                 teams[name].append(mark)
-        teammates = defaultdict(list)
+        teammates: dict[Member, list[PersonMark]] = defaultdict(list)
         for team in teams.values():
             for mark in team:
                 teammates[mark.who] += [other for other in team if other is not mark]

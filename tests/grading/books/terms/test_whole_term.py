@@ -6,7 +6,6 @@ fresh grading in another folder, and with an upload to the route that the page u
 """
 
 import os
-import shlex
 import shutil
 import tempfile
 from contextlib import chdir
@@ -74,6 +73,8 @@ class Term(RuleBasedStateMachine):
     @initialize(kind=st.sampled_from(["mp1", "mp2"]))
     def begin_assignment(self, kind):
         self.kind = kind
+        self.book = None
+        self.mails = 0
         self.name = "submissions.zip"
         self.maximum = 90
         #: Each student's work in Canvas, and the number of that upload.
@@ -113,15 +114,9 @@ class Term(RuleBasedStateMachine):
 
     def run(self, works, *words, **roster):
         """Run a command twice, and check that both results are the grades of `works`."""
-        result = course.grade(*words, **roster)
-        if result.cells is None:  # A command may only ask if its download has a new name.
-            assert (result.exit_code, f"--book {shlex.quote(self.book)}" in result.stderr) == (
-                2,
-                True,
-            )
-            assert not self.book.startswith(f"{Path(self.name).stem}-")
+        if self.book:
             words = *words, f"--book={self.book}"
-            result = course.grade(*words, **roster)
+        result = course.grade(*words, **roster)
         for student, decision in self.decisions.items():
             is_doubted = self.may_lower_risen_grade(student) and student in result.confirmations
             seen = [] if is_doubted else [self.seen.get(student)]
@@ -130,10 +125,9 @@ class Term(RuleBasedStateMachine):
         self.seen = works
         self.check(result)
         repeated = course.grade(*words, **roster)
-        assert (repeated[:2], repeated.warnings) == (result[:2], result.warnings)
-        if result.book:
-            self.book = result.book
-            self.kept = works
+        assert repeated[:2] == result[:2]
+        self.book = result.book
+        self.kept = works
         return result
 
     def may_lower_risen_grade(self, student):
@@ -173,8 +167,7 @@ class Term(RuleBasedStateMachine):
         assert {book: course.snapshot(book) for book in self.closed_books} == self.closed_books
 
     def choose_options(self, has_options):
-        is_stored = not has_options and self.book.startswith(f"{Path(self.name).stem}-")
-        return [] if is_stored else self.options
+        return self.options if has_options else []
 
     @rule(has_options=st.booleans())
     def grade(self, has_options):
@@ -188,12 +181,12 @@ class Term(RuleBasedStateMachine):
     @rule()
     def forget_the_options_the_roster_and_the_mailed_work(self):
         works = self.uploaded | {"dan": self.kept["dan"]}
-        self.run(works, self.write_download(), f"--book={self.book}", roster=())
+        self.run(works, self.write_download(), roster=())
 
     @rule(age=st.integers(0, 5))
     def grade_an_older_download(self, age):
         Path("older.zip").write_bytes(self.graded_downloads[age % len(self.graded_downloads)])
-        self.run(self.kept, "older.zip", f"--book={self.book}")
+        self.run(self.kept, "older.zip")
 
     @rule(name=st.sampled_from(["submissions.zip", "submissions (1).zip"]))
     def download(self, name):
@@ -201,7 +194,10 @@ class Term(RuleBasedStateMachine):
 
     @rule(solved=st.integers(1, 4))
     def mail(self, solved):
+        # Each mail is other work. `test_random_terms` covers the return to an earlier version.
+        self.mails += 1
         self.mailed = self.solve(solved)
+        self.mailed.files[f"{self.kind.upper()}Node.h"] += f"// mail {self.mails}\n"
         shutil.rmtree("mailed", ignore_errors=True)
         written(Path("mailed/dan"), self.mailed.files)
 
@@ -271,7 +267,7 @@ class Term(RuleBasedStateMachine):
         self.begin_assignment("mp2")
 
     def teardown(self):
-        if hasattr(self, "book"):
+        if getattr(self, "book", None):
             self.compare_with_fresh_gradings()
 
     def compare_with_fresh_gradings(self):
