@@ -17,6 +17,7 @@ const handIn = (...changes: ChangedGrade[]): HandIn => ({
   created: "",
   name: "",
   is_withdrawn: false,
+  outdated: [],
   changes,
 });
 
