@@ -1,6 +1,6 @@
 <script lang="ts">
   /** Lists the problems with a class's upload that staff must resolve, and notes on what the grader assumed. */
-  import { onFirstClick, saveChoices } from "./classChanges";
+  import { saveChoices } from "./classChanges";
   import { confirmed, pointsOf } from "./corrections";
   import type { Correction, LogGrading } from "../wire";
 
@@ -25,10 +25,8 @@
     {#each unconfirmed as correction (correction)}
       <div class="row" role="group" aria-label="Correction for {correction.student}">
         <span class="wrap">{correction.student}: <b>{pointsOf(correction)}</b>. {correction.reason}</span>
-        <button onclick={onFirstClick(() => replace(correction, confirmed(correction)))}>
-          Confirm for the current work
-        </button>
-        <button onclick={onFirstClick(() => replace(correction))}>Delete the correction</button>
+        <button onclick={() => replace(correction, confirmed(correction))}> Confirm for the current work </button>
+        <button onclick={() => replace(correction)}>Delete the correction</button>
       </div>
     {/each}
     {#each remarks as remark, index (index)}

@@ -2,7 +2,7 @@
   /** Lists the grades that staff have corrected by hand, with a form to add another correction. */
   import { csvFile, download } from "../ui/download";
   import type { CorrectedWork, Correction, MarkSheet } from "../wire";
-  import { type Choose, onFirstClick } from "./classChanges";
+  import type { Choose } from "./classChanges";
   import { confirmed, explainExcess, pointsCell, pointsOf } from "./corrections";
 
   interface Props {
@@ -94,10 +94,7 @@
                   Not applied: a later correction replaces it.
                 </span>{/if}
             </span>
-            <button
-              aria-label="Undo the correction for {correction.student}"
-              onclick={onFirstClick(() => undo(correction))}
-            >
+            <button aria-label="Undo the correction for {correction.student}" onclick={() => undo(correction)}>
               Undo
             </button>
           </li>
@@ -155,7 +152,7 @@
         />
       </label>
       {#if reasonError}<p class="bad small error" id="{id}-reason" role="alert">{reasonError}</p>{/if}
-      <button onclick={onFirstClick()}>Correct</button>
+      <button>Correct</button>
     </form>
     {#if corrections.length}
       <p class="quiet small">

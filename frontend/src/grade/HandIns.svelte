@@ -7,7 +7,6 @@
   import Modal from "../ui/Modal.svelte";
   import { showToast } from "../ui/toasts.svelte";
   import type { HandIn, LogGrading } from "../wire";
-  import { onFirstClick } from "./classChanges";
   import { originOf } from "./classNames";
   import HandInChanges from "./HandInChanges.svelte";
   import { upload } from "./upload.svelte";
@@ -121,7 +120,7 @@
     {#if failure}<p class="notice bad wrap" role="alert">{failure}</p>{/if}
     <div class="row">
       <button onclick={keep}>Keep the hand-in</button>
-      <button class="bad" onclick={onFirstClick(() => withdraw(handIn))}>Withdraw the hand-in</button>
+      <button class="bad" onclick={() => withdraw(handIn)}>Withdraw the hand-in</button>
     </div>
   </Modal>
 {/if}

@@ -7,7 +7,7 @@
    */
   import { plural } from "../run/phrasing";
   import type { MarkSheet, PlatformTable, StaffChoices } from "../wire";
-  import { type Choose, onFirstClick } from "./classChanges";
+  import type { Choose } from "./classChanges";
 
   interface Props {
     table: PlatformTable;
@@ -105,7 +105,7 @@
           </li>
         {/each}
       </ul>
-      <p><button onclick={onFirstClick(replaceGrades)}>Replace these grades</button></p>
+      <p><button onclick={replaceGrades}>Replace these grades</button></p>
     </div>
   {/if}
   {#await isEmpty then hasOnlyHeadings}

@@ -32,15 +32,3 @@ export async function saveChoices(
     saving.delete(grading.id);
   }
 }
-
-/**
- * Return a click handler that ignores the second click of a double click.
- *
- * The server may answer between the two clicks, and then the button of another row is under the pointer.
- */
-export function onFirstClick(act: () => unknown = () => {}): (event: MouseEvent) => void {
-  return (event) => {
-    if (event.detail > 1) event.preventDefault();
-    else act();
-  };
-}
