@@ -73,7 +73,7 @@ EVERYDAY = [
     slow(command("export read --format html"), Bound(305, 700_000), "saved page"),
     slow(JUMPS, Bound(206, 46_000), "jumps"),
     slow(LARGE, Bound(278, 380_000), "1000 peers"),
-    slow(SERVE, Bound(696, 8_200, "flask jinja2 numpy"), "start of the server"),
+    slow(SERVE, Bound(687, 8_200, "flask jinja2 numpy"), "start of the server"),
 ]
 
 

@@ -81,5 +81,10 @@ def test_the_code_for_windows_has_the_right_types(tmp_path):
     """`make test` checks the types as on Linux, where mypy skips that code."""
     api = pytest.importorskip("mypy.api")
     package = str(Path(system.__file__).parent)
-    options = ["--strict", "--platform=win32", "--follow-imports=skip", "--ignore-missing-imports"]
+    options = [
+        "--strict",
+        "--platform=win32",
+        "--follow-imports=skip",
+        f"--config-file={Path(__file__).parents[3] / 'pyproject.toml'}",
+    ]
     assert api.run([*options, package])[0].startswith("Success")

@@ -1,5 +1,16 @@
 """The task that builds, runs and grades uploaded programs."""
 
+# Only a worker process builds programs, so the server starts without these modules.
+__lazy_modules__ = [
+    "ringscope.grading.books.logs_in_book",
+    "ringscope.grading.submissions.programs.batch",
+    "ringscope.grading.submissions.programs.own_test_files",
+    "ringscope.grading.submissions.programs.own_test_trial",
+    "ringscope.grading.submissions.programs.saved_logs",
+    "ringscope.grading.submissions.programs.script_edition",
+    "ringscope.grading.submissions.programs.staff_mp1",
+]
+
 import tempfile
 from collections.abc import Collection, Iterator, Mapping, Sequence
 from contextlib import closing
