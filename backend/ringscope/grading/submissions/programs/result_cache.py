@@ -24,15 +24,19 @@ def compute_cache_key(
     submission: Submission, files: Files, options: BatchOptions, compiler: Compiler | None
 ) -> str:
     """Return a hash of the files, options and tools that affect the results."""
-    rules = (__version__, options.runs, options.limits, options.edition, options.tests)
+    rules = (
+        __version__,
+        options.runs,
+        options.limits,
+        options.edition,
+        options.tests,
+        options.seed,
+    )
     tools = None
     if compiler and not submission.is_node:
         tools = (compiler, compiler.flags)
     student = (submission.student.name, submission.student.id)
     digest = hashlib.sha256(repr((rules, tools, student, submission.kind)).encode())
-    # The default seed adds nothing, so that the results in a book without a seed are still found.
-    if options.seed != 1:
-        digest.update(f"seed {options.seed}".encode())
     # Two nodes may have the same files, so the name of the main file is hashed too.
     if submission.is_node and len(submission.files) > 1:
         digest.update(next(iter(submission.files)).encode(errors="surrogateescape"))
