@@ -42,7 +42,8 @@ def describe_changes(before, after):
 def test_points_that_no_hand_in_has_changed_are_a_warning(points, work):
     sheet = sheet_of(work_of(ANN, points, work=work), work_of(BOB, 60, work="new"), work_of(CY, 9))
     assert describe_changes(class_of(BOB, ANN), sheet) == [
-        f"Warning: points have changed since the last grading: Ann (1) from 60 to {points} in MP2."
+        "Warning: points have changed since an earlier grading: "
+        f"Ann (1) from 60 to {points} in MP2."
     ]
 
 

@@ -76,6 +76,16 @@ def test_later_work_counts_whatever_its_zip_is_called(staff, name):
 
 
 @only_logs
+def test_warning_about_changed_points_stays_if_the_upload_is_repeated(staff):
+    staff.upload({"class.zip": folders(ann=staff.good, bob=staff.weak)})
+    staff.upload({"late.zip": folders(bob=staff.good, cy=staff.good)})
+    warnings = staff.withdraw(2)["warnings"]
+    assert "bob from 50 to 43" in warnings[0]
+    repeated = staff.upload({"class.zip": folders(ann=staff.good, bob=staff.weak)})
+    assert repeated["warnings"] == warnings
+
+
+@only_logs
 def test_repeated_upload_adds_no_hand_in(staff):
     assert [staff.upload_class()["hand_in"] for _ in range(2)] == [1, 0]
     assert list(list_changes(staff.read())) == [1]

@@ -157,11 +157,11 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         if changes:
             listed = "; ".join(change.describe() for change in changes)
             yield blank_unprintable(
-                f"Warning: points have changed since the last grading: {listed}."
+                f"Warning: points have changed since an earlier grading: {listed}."
             )
         if left_out := self.list_left_out(sheet):
             yield blank_unprintable(
-                f"Warning: these students of the last grading have no work now: "
+                f"Warning: these students of an earlier grading have no work now: "
                 f"{join_words(left_out)}. If you have imported their grades, clear them on your "
                 "platform."
             )
@@ -169,7 +169,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
     def _list_changes(self, sheet: MarkSheet) -> Iterator[ChangedGrade]:
         for mark, index in self.match_students(sheet):
             for kind, final in sheet.final_grades.get(mark.who, {}).items():
-                if kind is None or kind not in sheet.assignments:
+                if kind is None or kind not in sheet.assignments or final.correction:
                     continue
                 before: Earned = self.earned[index].get(kind)
                 after: Earned = "in doubt" if final.doubt else final.earned

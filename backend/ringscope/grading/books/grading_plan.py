@@ -335,10 +335,11 @@ class GradingPlan:
             return
         for number in self.command.withdraw:
             yield self._store.hand_ins[number - 1].describe()
-        yield from self.book.grading.describe_changes(sheet, self._store.added)
-        if deleted := self.book.grading.list_deleted(sheet):
+        baseline = self.book.find_baseline(sheet, self._store.added)
+        yield from baseline.grading.describe_changes(sheet, baseline.added)
+        if deleted := baseline.grading.list_deleted(sheet):
             yield (
-                "Warning: the last grading had corrections that are no longer in the table. They "
+                "Warning: an earlier grading had corrections that are no longer in the table. They "
                 f"were for {join_words(f'{row.student} ({row.points})' for row in deleted)}. "
                 f"To keep them, enter them again in {self.book.corrections}."
             )
@@ -385,9 +386,9 @@ class GradingPlan:
         if not stamp_table(self.book.corrections, sheet, self._sent_rows) and self._sent_rows:
             command = dataclasses.replace(command, corrections=self._sent_table)
         self.book.save_assignment(sheet, dataclasses.asdict(command), self._given)
-        self.book.save_record(
-            sheet, self._preview.assignments, self._submitted or sorted(self.book.submitted)
-        )
+        submitted = self._submitted or sorted(self.book.submitted)
+        baseline = self.book.find_baseline(sheet, self._store.added) if self._store else None
+        self.book.save_record(sheet, self._preview.assignments, submitted, baseline)
         if self.is_class:
             self._corrections.save_receipt(sheet)
 

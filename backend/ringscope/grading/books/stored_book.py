@@ -94,12 +94,24 @@ class _AssignmentFile(msgspec.Struct, frozen=True, forbid_unknown_fields=True):
     options: _Options = _Options()
 
 
+class Baseline(msgspec.Struct, frozen=True):
+    """The grading with which a newer one is compared.
+
+    `added` is the number of the hand-in that was added since, or 0.
+    """
+
+    grading: EarlierGrading
+    added: int
+
+
 class _Record(msgspec.Struct, frozen=True):
     """The hidden file of a book.
 
     Attributes:
         memory: It is None in the books of releases up to 0.13.
         entered: The corrections of all gradings so far, as `name_row` names them.
+        stamp: Identifies the work and the points of `grading`.
+        compared_with: The baseline of `grading`. A repeated command is compared with it, too.
     """
 
     kinds: Sequence[Assignment] = ()
@@ -107,6 +119,8 @@ class _Record(msgspec.Struct, frozen=True):
     submitted: Sequence[Assignment] = ()
     memory: GradingMemory | None = None
     entered: Sequence[str] = ()
+    stamp: str = ""
+    compared_with: Baseline | None = None
 
 
 def name_row(row: Correction) -> str:
@@ -186,6 +200,21 @@ class StoredBook:
             return recover_memory(self.folder, self.grading)
         return self.grading.add_points(self._record.memory)
 
+    def find_baseline(self, sheet: MarkSheet, added: int) -> Baseline:
+        """Return the last grading whose results differ from those of `sheet`.
+
+        So a warning about a change does not disappear if staff only repeat their command. `added`
+        is the number of the hand-in that this command has added, or 0.
+        """
+        earlier = self._record.compared_with
+        has_same_maxima = all(sheet.maxima.get(k) == n for k, n in self.grading.maxima.items())
+        if earlier is None or sheet._stamp != self._record.stamp or not has_same_maxima:
+            return Baseline(self.grading, added)
+        if set(sheet.bound_corrections) == set(self.grading.corrections):
+            return earlier
+        grading = replace(earlier.grading, corrections=self.grading.corrections)
+        return Baseline(grading, earlier.added)
+
     @cached_property
     def options(self) -> dict[str, Any]:
         """The stored options of `grade-program`. Raises `IntakeError` if they are invalid."""
@@ -260,11 +289,13 @@ class StoredBook:
         sheet: MarkSheet,
         kinds: Iterable[Assignment] = (),
         submitted: Sequence[Assignment] = (),
+        baseline: Baseline | None = None,
     ) -> None:
         """Record the class and the corrections of the grading `sheet`.
 
         `kinds` are the assignments that the class seemed to have before it was graded. The next
         command is checked against them. `submitted` are those that the files alone suggest.
+        `baseline` is the result of `find_baseline`.
         """
         grading = EarlierGrading.of(sheet)
         # A book of both assignments keeps its record of MP1 while only MP2 is graded.
@@ -274,7 +305,7 @@ class StoredBook:
         all_kinds = sorted({*self.kinds, *kinds, *grading.maxima})
         memory = remember(sheet).with_stamp(sheet._stamp)
         entered = sorted(self._entered.union(map(name_row, grading.corrections)))
-        self._save(_Record(all_kinds, grading, submitted, memory, entered))
+        self._save(_Record(all_kinds, grading, submitted, memory, entered, sheet._stamp, baseline))
 
     def save_memory(self, sheet: MarkSheet) -> None:
         """Record only what `sheet` shows and exports. This is for a command that writes no book."""

@@ -163,13 +163,17 @@ def continue_class(
     corrections = _join_corrections(earlier, known, graded.entered)
     choices = replace(sheet.choices, columns=columns, corrections=corrections)
     sheet = replace(sheet, memory=memory, choices=choices)
+    warnings = list(known.describe_changes(sheet, grading.hand_in))
+    # A warning must not disappear if staff only repeat their upload.
+    if earlier.sheet.hand_ins and sheet._stamp == earlier.sheet._stamp:
+        warnings = warnings or list(earlier.warnings)
     grading = replace(
         grading,
         created=earlier.created,
         sheet=sheet,
         omitted=earlier.omitted,
         declined=earlier.declined,
-        warnings=list(known.describe_changes(sheet, grading.hand_in)),
+        warnings=warnings,
         uploads=[*earlier.uploads, upload],
         links=_carry_links(earlier, sheet),
     )

@@ -37,7 +37,7 @@ def read_header():
     return (BOOK / "canvas.csv").read_text("utf-8").splitlines()[0].split(",")[3:]
 
 
-def test_staff_mp1_counts_until_its_line_is_deleted_which_is_warned_of_once():
+def test_staff_mp1_counts_until_its_line_is_deleted_and_then_the_warning_stays():
     written(Path("mp2"), {"MP1Node.cpp": "", "MP1Node.h": ""})
     name = download(ann=PERFECT, bob=PERFECT | BROKEN_MP1)
     assert grade(name, "--skeleton=mp2", "--staff-mp1=staff").cells["bob"] == "90"
@@ -46,6 +46,9 @@ def test_staff_mp1_counts_until_its_line_is_deleted_which_is_warned_of_once():
     first = grade(name)
     assert (first.cells["bob"], len(first.warnings)) == ("3", 1)
     assert "bob (102) from 90 to 3" in first.warnings[0]
+    correct("ann,,80,Late")
+    assert grade(name).warnings == grade(name).warnings == first.warnings
+    correct("ann,,80,Late", "bob,,3,Checked")
     assert grade(name).warnings == []
 
 

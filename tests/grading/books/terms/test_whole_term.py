@@ -125,7 +125,7 @@ class Term(RuleBasedStateMachine):
         self.seen = works
         self.check(result)
         repeated = course.grade(*words, **roster)
-        assert repeated[:2] == result[:2]
+        assert (repeated[:2], repeated.warnings) == (result[:2], result.warnings)
         self.book = result.book
         self.kept = works
         return result
