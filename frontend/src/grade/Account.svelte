@@ -25,7 +25,7 @@
     {#each unconfirmed as correction (correction)}
       <div class="row" role="group" aria-label="Correction for {correction.student}">
         <span class="wrap">{correction.student}: <b>{pointsOf(correction)}</b>. {correction.reason}</span>
-        <button onclick={() => replace(correction, confirmed(correction))}> Confirm for the current work </button>
+        <button onclick={() => replace(correction, confirmed(correction))}>Confirm for the current work</button>
         <button onclick={() => replace(correction)}>Delete the correction</button>
       </div>
     {/each}

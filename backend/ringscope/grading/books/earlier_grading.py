@@ -169,7 +169,7 @@ class EarlierGrading(msgspec.Struct, frozen=True):
     def _list_changes(self, sheet: MarkSheet) -> Iterator[ChangedGrade]:
         for mark, index in self.match_students(sheet):
             for kind, final in sheet.final_grades.get(mark.who, {}).items():
-                if kind is None or kind not in sheet.assignments or final.correction:
+                if kind is None or kind not in sheet.assignments:
                     continue
                 before: Earned = self.earned[index].get(kind)
                 after: Earned = "in doubt" if final.doubt else final.earned

@@ -48,8 +48,6 @@ def test_staff_mp1_counts_until_its_line_is_deleted_and_then_the_warning_stays()
     assert "bob (102) from 90 to 3" in first.warnings[0]
     correct("ann,,80,Late")
     assert grade(name).warnings == grade(name).warnings == first.warnings
-    correct("ann,,80,Late", "bob,,3,Checked")
-    assert grade(name).warnings == []
 
 
 def test_every_option_that_affects_points_is_stored():
