@@ -454,10 +454,11 @@ def test_doubt_is_in_the_header_of_a_report_until_a_later_correction_replaces_it
 
     change(staff.client, staff.upload_class(), "choices", corrections=[LATE | {"student": "102"}])
     grading = staff.upload({"new.zip": download(2, baybob=staff.good)})
-    hand_in, problem = list_notes()
+    hand_in, left_out, problem = list_notes()
     assert (
         hand_in == "Hand-in 2 (new.zip) has changed 1 grade: Bay, Bob (102) from 43 to 50 in MP2."
     )
+    assert left_out == "The table has no grade for 1 student: Bay, Bob."
     assert "Bay, Bob" in problem
     newer = LATE | {"student": "Bay, Bob (102)", "points": 45, "work": ["current"]}
     rows = [*grading["sheet"]["choices"]["corrections"], newer]

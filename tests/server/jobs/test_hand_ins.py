@@ -85,6 +85,13 @@ def test_warning_about_changed_points_stays_if_the_upload_is_repeated(staff):
     assert repeated["warnings"] == warnings
 
 
+def test_groups_stay_when_the_exported_grades_become_the_roster(staff):
+    groups = b"name,canvas_user_id,group_name\nAnn Ash,101,Red\nBob Bay,102,Red\n"
+    staff.upload({"a.zip": {"red_101_70101_work.zip": zipped(staff.weak)}}, roster=groups)
+    staff.upload({"b.zip": {"red_102_70202_work.zip": zipped(staff.good)}}, roster=ROSTER)
+    assert (staff.points(), staff.read()["problems"]) == (["50", "50"], [])
+
+
 @only_logs
 def test_repeated_upload_adds_no_hand_in(staff):
     assert [staff.upload_class()["hand_in"] for _ in range(2)] == [1, 0]

@@ -39,7 +39,8 @@ from ringscope.grading.books.stored_columns import (
     complete_columns,
     list_columns_to_store,
 )
-from ringscope.grading.students.roster import read_roster
+from ringscope.grading.students.earlier_rosters import with_earlier
+from ringscope.grading.students.roster import EarlierEntry, read_roster
 from ringscope.grading.submissions.assignment import AssignmentSettings
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
 from ringscope.grading.submissions.programs.discovery import (
@@ -151,13 +152,19 @@ class GradingPlan:
         decided = {*self._given, *stored}
         self._reused = command.list_differences(stored)
         self._has_fixed_runs = "runs" in decided
-        self._read(dataclasses.replace(command, **stored), has_edition="edition" in decided)
+        command = dataclasses.replace(command, **stored)
+        self._read(command, book.roster_entries if book else (), has_edition="edition" in decided)
         self._preview = preview_class(self.found, self.settings.kinds)
         if book:
             check_same_assignment(book, self._preview.assignments)
 
-    def _read(self, command: CommandOptions, *, has_edition: bool) -> None:
-        """Apply `command`, and read the folders unless they were read with the same options."""
+    def _read(
+        self, command: CommandOptions, earlier: Sequence[EarlierEntry], *, has_edition: bool
+    ) -> None:
+        """Apply `command`, and read the folders unless they were read with the same options.
+
+        `earlier` has the entries of the book's earlier rosters.
+        """
         skeleton = command.skeleton
         script_edition = find_script_edition(read_skeleton(skeleton))
         if script_edition and not has_edition:
@@ -178,12 +185,13 @@ class GradingPlan:
             count=command.count,
             has_staff_mp1=command.staff_mp1 is not None,
         )
-        arguments = (skeleton, command.student, language, command.roster)
+        arguments = (skeleton, command.student, language, command.roster, tuple(earlier))
         if arguments != self._read_with:
             if self._folders:
                 self._unmatched = find_class(self._folders, *arguments)
             elif command.roster:
-                self._unmatched = FoundClass([], roster=read_roster(command.roster))
+                roster = with_earlier(read_roster(command.roster), earlier)
+                self._unmatched = FoundClass([], roster=roster)
             self.found = self._unmatched.with_roster(self._unmatched.roster)
             self._read_with = arguments
 

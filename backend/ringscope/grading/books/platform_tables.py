@@ -66,6 +66,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
         doubts: Questions for staff to decide, which do not prevent writing the table.
         kept: The grades on the platform that Ringscope did not give, and that the table leaves
             out until staff decide.
+        left_out: The names of the people whose grades cannot be sent, by reason.
     """
 
     form: str
@@ -79,6 +80,7 @@ class PlatformTable(msgspec.Struct, frozen=True):
     maxima: Mapping[str, float] = {}
     doubts: Sequence[str] = ()
     kept: Sequence[GradeChange] = ()
+    left_out: Mapping[str, Sequence[str]] = {}
 
     @property
     def problems(self) -> list[str]:
@@ -226,6 +228,7 @@ def _describe_export(export: Export) -> PlatformTable:
             GradeChange(label_of(grade.who), grade.title, grade.existing, grade.cell)
             for grade in export.kept
         ],
+        left_out=dict(export.left_out),
     )
 
 

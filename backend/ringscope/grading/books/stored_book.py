@@ -31,6 +31,8 @@ from ringscope.grading.books.memory import GradingMemory
 from ringscope.grading.books.platform_columns import name_column
 from ringscope.grading.books.remember import remember
 from ringscope.grading.books.sent_grade import SentGrade
+from ringscope.grading.students.earlier_rosters import list_entries
+from ringscope.grading.students.roster import EarlierEntry, read_roster
 from ringscope.grading.submissions.assignment import CountedAttempt, Language, list_common_kinds
 from ringscope.grading.submissions.programs.discovery import BOOK_STATE
 from ringscope.grading.submissions.programs.program_grade import CountedRun, GradedPerson
@@ -112,6 +114,7 @@ class _Record(msgspec.Struct, frozen=True):
         entered: The corrections of all gradings so far, as `name_row` names them.
         stamp: Identifies the work and the points of `grading`.
         compared_with: The baseline of `grading`. A repeated command is compared with it, too.
+        roster_entries: What all rosters so far have said. Releases up to 0.15 did not record it.
     """
 
     kinds: Sequence[Assignment] = ()
@@ -121,6 +124,7 @@ class _Record(msgspec.Struct, frozen=True):
     entered: Sequence[str] = ()
     stamp: str = ""
     compared_with: Baseline | None = None
+    roster_entries: Sequence[EarlierEntry] | None = None
 
 
 def name_row(row: Correction) -> str:
@@ -199,6 +203,16 @@ class StoredBook:
         if self._record.memory is None:
             return recover_memory(self.folder, self.grading)
         return self.grading.add_points(self._record.memory)
+
+    @cached_property
+    def roster_entries(self) -> Sequence[EarlierEntry]:
+        """What the book's rosters so far have said about each student, newest first."""
+        if self._record.roster_entries is not None:
+            return self._record.roster_entries
+        try:
+            return list_entries(read_roster(self.results / ROSTER_COPY))
+        except IntakeError, OSError:
+            return ()
 
     def find_baseline(self, sheet: MarkSheet, added: int) -> Baseline:
         """Return the last grading whose results differ from those of `sheet`.
@@ -305,7 +319,10 @@ class StoredBook:
         all_kinds = sorted({*self.kinds, *kinds, *grading.maxima})
         memory = remember(sheet).with_stamp(sheet._stamp)
         entered = sorted(self._entered.union(map(name_row, grading.corrections)))
-        self._save(_Record(all_kinds, grading, submitted, memory, entered, sheet._stamp, baseline))
+        entries = list_entries(sheet.roster) or self.roster_entries
+        self._save(
+            _Record(all_kinds, grading, submitted, memory, entered, sheet._stamp, baseline, entries)
+        )
 
     def save_memory(self, sheet: MarkSheet) -> None:
         """Record only what `sheet` shows and exports. This is for a command that writes no book."""

@@ -24,12 +24,14 @@ class RollCall(NamedTuple):
         unknown: The submitters who were not found on the roster, except those in `left`.
         left: The submitters whose Canvas id is not on a Canvas roster. They cannot be an enrolled
             student under another name, so they have presumably left the course.
+        groups: The names of the groups that have submitted, if the roster does not list groups.
     """
 
     known: dict[Student, Student]
     missing: list[str]
     unknown: list[str]
     left: list[str]
+    groups: list[str]
 
 
 def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
@@ -47,7 +49,32 @@ def call_roll(roster: Roster, handed_in: Iterable[Student]) -> RollCall:
     if len(matcher.present) >= len(matcher.unmatched):
         left = [label for label, has_canvas_id in matcher.unmatched.items() if has_canvas_id]
     unknown = [label for label in matcher.unmatched if label not in left]
-    return RollCall(known, missing, unknown, left)
+    return RollCall(known, missing, unknown, left, _find_unlisted_groups(roster, students))
+
+
+def _find_unlisted_groups(roster: Roster, students: Sequence[Student]) -> list[str]:
+    """Return the names in a Canvas download of groups, unless `roster` has groups.
+
+    Canvas names a group's files after the group, but with the id of one member. One such name may
+    only be a student's former name, so most of them must differ from those on the roster.
+    """
+    if roster.platform != "Canvas" or any(enrolled.group for enrolled in roster.students):
+        return []
+    by_id = {enrolled.id: enrolled for enrolled in roster.students}
+    named = [
+        student
+        for student in students
+        if student.platform == "Canvas" and student.id in by_id and student.name != student.id
+    ]
+    groups = [student.name for student in named if not _is_name_of(student.name, by_id[student.id])]
+    return sorted(set(groups)) if 2 * len(groups) > len(named) else []
+
+
+def _is_name_of(name: str, enrolled: Enrolled) -> bool:
+    """Return whether `name` contains a login of the student, or a word of the student's name."""
+    logins = [alias.partition("@")[0] for alias in enrolled.aliases]
+    keys = map(plain_key, [*re.split(r"\W+", enrolled.name), *logins])
+    return any(key in plain_key(name) for key in keys if key)
 
 
 class _Matcher:
@@ -130,6 +157,10 @@ class RosterIndex:
             _register(self._aliases, _keys(student.name, *aliases), index)
             _register(self._aliases, _name_keys(student.name), index)
             _register(self._groups, _keys(student.group), index)
+        self._former_names: dict[str, list[str]] = defaultdict(list)
+        for entry in roster.earlier:
+            if entry.platform == roster.platform:
+                self._former_names[entry.id].append(entry.name)
 
     def detect_common_affix(self, folders: Sequence[str]) -> None:
         """Detect a common prefix or suffix in folder names, such as `kv-store-` in `kv-store-ann`.
@@ -244,10 +275,12 @@ class RosterIndex:
         return found if len({_key(self._roster.students[n].group) for n in found}) == 1 else []
 
     def _has_name(self, index: int, name: str) -> bool:
-        enrolled_name = self._roster.students[index].name
+        student = self._roster.students[index]
         word = plain_key(self._roster.words.participant)
-        is_anonymous = plain_key(enrolled_name).startswith(word) and plain_key(name) == word
-        return is_anonymous or any(key in plain_key(name) for key in _name_keys(enrolled_name))
+        if plain_key(student.name).startswith(word) and plain_key(name) == word:
+            return True  # The grading is anonymous.
+        known_names = student.name, *self._former_names[student.id]
+        return any(key in plain_key(name) for known in known_names for key in _name_keys(known))
 
 
 def label_of(who: Member | Enrolled) -> str:

@@ -13,6 +13,7 @@ from msgspec.structs import replace
 
 from ringscope.grading.students.tables import Row, plain_key, rows_of, table_text
 from ringscope.support.intake.files import IntakeError
+from ringscope.support.intake.trees import Member
 from ringscope.support.intake.values import UnreadableError, read_number
 from ringscope.support.lazy import lazy_pattern
 
@@ -90,6 +91,20 @@ class Enrolled(msgspec.Struct, frozen=True):
     is_late: bool = False
 
 
+class EarlierEntry(msgspec.Struct, frozen=True):
+    """A student as an earlier roster of the class has listed them. `id` is that on `platform`."""
+
+    name: str
+    id: str
+    platform: str
+    group: str
+
+    @property
+    def who(self) -> Member:
+        """The student, in the form in which a roster is searched."""
+        return Member(self.name, self.id, self.platform)
+
+
 class MoodleWords(msgspec.Struct, frozen=True):
     """The column headings of a Moodle grading worksheet, and the word before each student's id.
 
@@ -111,12 +126,14 @@ class Roster(msgspec.Struct, frozen=True):
         platform: The platform that the ids belong to: "Canvas", "Moodle", or "" if unknown.
         maxima: The platform's full marks for each grade column, by heading, or "" if unknown. If
             Moodle grades by a scale, the value has the words of the scale, one per line.
+        earlier: The entries of the class's earlier rosters, newest first.
     """
 
     students: Sequence[Enrolled]
     platform: str = ""
     maxima: Mapping[str, str] = {}
     words: MoodleWords = MoodleWords()
+    earlier: Sequence[EarlierEntry] = ()
 
 
 def read_roster(path: Path) -> Roster:

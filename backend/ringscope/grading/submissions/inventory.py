@@ -25,6 +25,7 @@ class Inventory(msgspec.Struct, frozen=True):
         unknown: The students who submitted work but could not be matched with the roster.
         left: The students who submitted work but have left the course, as their platform id is not
             on the roster. They are not listed in `unknown`.
+        groups: The groups that submitted work, if the roster does not show their members.
     """
 
     platforms: Sequence[str] = ()
@@ -32,6 +33,7 @@ class Inventory(msgspec.Struct, frozen=True):
     missing: Sequence[str] = ()
     unknown: Sequence[str] = ()
     left: Sequence[str] = ()
+    groups: Sequence[str] = ()
 
     @classmethod
     def of(cls, tree: FileTree, rows: Collection[str]) -> "Inventory":
@@ -59,9 +61,9 @@ class Inventory(msgspec.Struct, frozen=True):
         """
         if roster is None:
             return self, {student: student for student in students}
-        known, missing, unknown, left = call_roll(roster, students)
+        known, missing, unknown, left, groups = call_roll(roster, students)
         missing = list(map(blank_unprintable, missing))
-        return replace(self, missing=missing, unknown=unknown, left=left), known
+        return replace(self, missing=missing, unknown=unknown, left=left, groups=groups), known
 
     def without(self, settled: Collection[str]) -> "Inventory":
         """Return a copy with the names in `settled` removed from the list of `unknown` students."""
@@ -107,6 +109,12 @@ class Inventory(msgspec.Struct, frozen=True):
                 "These students are not on the roster, or are on it more than once: "
                 f"{'; '.join(self.unknown)}. Add each student to the roster, rename the folder to "
                 "the student's id, or enter `dropped` in the corrections."
+            )
+        if self.groups:
+            problems.append(
+                "These submissions are named after groups, but the roster has no groups: "
+                f"{blank_unprintable('; '.join(self.groups))}. So only one member gets each grade. "
+                "Use Canvas's export of the group set as the roster. Later rosters keep its groups."
             )
         return problems
 

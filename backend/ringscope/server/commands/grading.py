@@ -473,7 +473,13 @@ def add_class_notes(stored: bytes, form: BookFormat) -> None:
     if facts.sheet is None:
         return
     notes = [*facts.warnings, *facts.sheet.describe_last_hand_in()]
-    notes += [note for table in facts.exports if table.form == form for note in table.notes]
+    for table in facts.exports:
+        if table.form != form:
+            continue
+        notes += table.notes
+        if names := [name for names in table.left_out.values() for name in names]:
+            students = pluralize(len(names), "student")
+            notes.append(f"The table has no grade for {students}: {'; '.join(names)}.")
     # Proxies limit the size of all headers, so the other problems are only counted.
     if facts.problems:
         count = pluralize(len(facts.problems), "problem")

@@ -17,6 +17,7 @@ from ringscope.grading.books.memory import GradingMemory
 from ringscope.grading.books.person_mark import CountedWork
 from ringscope.grading.books.platform_tables import PlatformTable, check_columns, platform_tables
 from ringscope.grading.books.remember import remember
+from ringscope.grading.students.earlier_rosters import list_entries, with_earlier
 from ringscope.grading.students.roster import Roster, read_roster
 from ringscope.grading.submissions.logs.grade import GradedLogSet
 from ringscope.server.jobs.student_links import list_links, list_pages
@@ -57,8 +58,8 @@ def uploaded_tables(
     """Read the uploaded class roster and grade corrections, if there are any.
 
     `files` maps each form field to its uploads, as {file name: saved path}. The saved files are
-    renamed to `roster` and `corrections`. Returns the uploaded roster or else `roster`, and
-    `choices` with the uploaded corrections. Raises `IntakeError` if a file is invalid.
+    renamed to `roster` and `corrections`. `roster` is the class's last one. Returns the newest
+    roster, and `choices` with the uploaded corrections. Raises `IntakeError` if a file is invalid.
     """
     paths = {}
     for field in "roster", "corrections":
@@ -68,7 +69,7 @@ def uploaded_tables(
             # Error messages show the file name, so it should be meaningful.
             paths[field] = path.rename(path.with_name(field))
     if "roster" in paths:
-        roster = read_roster(paths["roster"])
+        roster = with_earlier(read_roster(paths["roster"]), list_entries(roster))
     check_columns(choices, roster)
     if "corrections" in paths:
         choices = replace(choices, corrections=read_corrections(paths["corrections"]))

@@ -64,7 +64,7 @@ def give_class(monkeypatch):
             for name in names
         ]
 
-        def find_class(folders, skeleton, student, language, roster):
+        def find_class(folders, skeleton, student, language, roster, earlier):
             return FoundClass(works, roster=read_roster(roster) if roster else None)
 
         monkeypatch.setattr("ringscope.grading.books.grading_plan.find_class", find_class)

@@ -241,3 +241,24 @@ def test_late_and_missing_work_is_named_until_it_has_a_correction():
     assert list_named(grade("submissions.zip", "--skeleton=mp2")) == ["cyd", "dan", "bob"]
     correct("bob,,5,Late", "cyd,,0,No submission")
     assert list_named(grade("submissions.zip")) == ["dan"]
+
+
+@pytest.mark.parametrize("is_of_release_0_15", [False, True])
+def test_groups_stay_when_the_exported_grades_become_the_roster(is_of_release_0_15):
+    groups = "name,canvas_user_id,group_name\nann,101,Red\nbob,102,Red\n"
+    written(Path(), {"groups.csv": groups})
+    Path("submissions.zip").write_bytes(zipped({"red_101_700101_work.zip": zipped(PERFECT)}))
+    without_groups = grade("submissions.zip", "--skeleton=mp2")
+    assert (without_groups.exit_code, without_groups.cells) == (2, {"ann": "90"})
+    assert "the roster has no groups: red" in without_groups.warnings[0]
+    assert grade(IN_BOOK, roster=["--roster=groups.csv"]).cells == {"ann": "90", "bob": "90"}
+    if is_of_release_0_15:
+        record = BOOK / ".ringscope-book" / "grading.json"
+        text, count = re.subn(r',"roster_entries":\[.*?]', "", record.read_text("utf-8"))
+        assert count == 1
+        record.write_text(text, "utf-8")
+
+    Path("new.zip").write_bytes(zipped({"red_102_701102_work.zip": zipped(WEAK)}))
+    for _ in range(2):
+        result = grade("new.zip", IN_BOOK)
+        assert (result.cells, result.warnings) == ({"ann": "10", "bob": "10"}, [])

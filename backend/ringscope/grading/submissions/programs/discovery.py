@@ -8,10 +8,11 @@ them to students.
 from collections.abc import Sequence
 from pathlib import Path
 
+from ringscope.grading.students.earlier_rosters import with_earlier
 from ringscope.grading.students.folder_names import without_extension
 from ringscope.grading.students.folders import group_inputs, open_input
 from ringscope.grading.students.roll_call import RosterIndex
-from ringscope.grading.students.roster import Roster, read_roster
+from ringscope.grading.students.roster import EarlierEntry, Roster, read_roster
 from ringscope.grading.submissions.assignment import Language
 from ringscope.grading.submissions.attempts import drop_repeated, identify_attempts
 from ringscope.grading.submissions.inventory import Inventory
@@ -44,6 +45,7 @@ def find_class(
     student: str | None = None,
     language: Language = "auto",
     roster: Path | None = None,
+    earlier: Sequence[EarlierEntry] = (),
 ) -> FoundClass:
     """Find the submissions in `folders`, and the student who submitted each.
 
@@ -56,12 +58,13 @@ def find_class(
         student: The student who submitted everything. If given, even an empty folder counts.
         language: Which kinds of submission the course accepts.
         roster: The table of the enrolled students.
+        earlier: The entries of the class's earlier rosters.
 
     Raises:
         IntakeError: The skeleton or the roster is invalid, or no folder has a submission.
     """
     given = read_skeleton(skeleton)
-    enrolled = read_roster(roster) if roster else None
+    enrolled = with_earlier(read_roster(roster), earlier) if roster else None
     index = RosterIndex(enrolled)
     tables = [roster] if roster else []
     inputs = group_inputs(folders, tables)
