@@ -188,11 +188,17 @@ class EarlierGrading(msgspec.Struct, frozen=True):
         for index, names in enumerate(self.students[: len(self.earned)]):
             for name in set(names):
                 indexes[name].append(index)
+        ids = {mark.id for mark in sheet.everybody if mark.id.isdecimal()}
         for mark in sheet.everybody:
             # A name that several students share, such as their group's, identifies nobody.
             matches = {indexes[name][0] for name in mark.names if len(indexes[name]) == 1}
-            if len(matches) == 1:
-                yield mark, matches.pop()
+            if len(matches) != 1:
+                continue
+            [index] = matches
+            # If somebody else has the earlier student's id, this student only has the same name.
+            names = self.students[index]
+            if mark.id in names or ids.isdisjoint(names):
+                yield mark, index
 
     def list_deleted(self, sheet: MarkSheet) -> list[Correction]:
         """Return the earlier corrections that `sheet` lacks, unless their work was replaced."""

@@ -21,6 +21,7 @@ from ringscope.grading.books.class_list import ClassList
 from ringscope.grading.books.corrections import Correction
 from ringscope.grading.books.counted_attempt import with_uncounted_files
 from ringscope.grading.books.final_grade import FinalGrade
+from ringscope.grading.books.former_groups import FormerGroups
 from ringscope.grading.books.hand_ins import HandIn, with_changes
 from ringscope.grading.books.memory import GradingMemory, name_work
 from ringscope.grading.books.person_mark import PersonMark
@@ -203,7 +204,11 @@ class MarkSheet(msgspec.Struct, frozen=True, dict=True):
         graded = list(graded)
         rule = settings.attempt if settings else "last"
         people = _group_by_person(graded)
-        marks = [PersonMark.of(who, attempts, rule) for who, attempts in people.items()]
+        former_groups = FormerGroups(graded, roster)
+        marks = [
+            former_groups.with_doubts(PersonMark.of(who, attempts, rule), attempts)
+            for who, attempts in people.items()
+        ]
         choices = choices or StaffChoices()
         all_maxima = maxima or compute_maxima()
         kinds = {*choices.assignments, *choices.titles, *(grade.kind for _, grade in graded)}

@@ -265,7 +265,9 @@ def _list_doubts(sheet: MarkSheet, platform: str) -> list[str]:
 def _describe_withdrawn(export: Export) -> Iterator[str]:
     """Yield a doubt about our grades on the platform whose students have no work any more."""
     sheet = export.sheet
-    if not any(hand_in.is_withdrawn for hand_in in sheet.hand_ins):
+    # Otherwise the work may only be missing because an earlier release did not keep it.
+    has_withdrawal = any(hand_in.is_withdrawn for hand_in in sheet.hand_ins)
+    if not (has_withdrawal or any(entry.group for entry in export.roster.earlier)):
         return
     grades = []
     for mark, column in product(sheet.everybody, export.columns):
@@ -275,9 +277,9 @@ def _describe_withdrawn(export: Export) -> Iterator[str]:
             grades.append(f"{label_of(mark.who)} has {existing}")
     if grades:
         yield (
-            f"{export.platform} still has grades for work that is withdrawn: {'; '.join(grades)}. "
-            f"Enter a correction, or clear the grade in {export.platform} and export the roster "
-            "again."
+            f"{export.platform} still has grades for work that is withdrawn, or that belongs to a "
+            f"former group: {'; '.join(grades)}. Enter a correction, or clear the grade in "
+            f"{export.platform} and export the roster again."
         )
 
 

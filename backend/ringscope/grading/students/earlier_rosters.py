@@ -16,13 +16,11 @@ def list_entries(roster: Roster | None) -> list[EarlierEntry]:
     """Return what `roster` and the rosters before it say about each student, newest first."""
     if roster is None:
         return []
-    entries = {}
-    for student in roster.students:
-        entry = EarlierEntry(student.name, student.id, roster.platform, student.group)
-        entries[entry.who] = entry
-    for entry in roster.earlier:
-        entries.setdefault(entry.who, entry)
-    return list(entries.values())
+    entries = [
+        EarlierEntry(student.name, student.id, roster.platform, student.group)
+        for student in roster.students
+    ]
+    return list(dict.fromkeys((*entries, *roster.earlier)))
 
 
 def with_earlier(roster: Roster, entries: Sequence[EarlierEntry]) -> Roster:

@@ -1,0 +1,56 @@
+"""Put a grade in doubt if it comes from the work of a group that the student has since left.
+
+A book keeps earlier work. Only staff know whether the student took part in it, or was a member by
+mistake. Canvas needs no such rule, because its files get their owners from the newest roster.
+"""
+
+from collections import defaultdict
+from collections.abc import Sequence
+
+from msgspec.structs import replace
+
+from ringscope.grading.books.person_mark import PersonMark
+from ringscope.grading.students.roster import Roster
+from ringscope.grading.students.tables import plain_key
+from ringscope.grading.submissions.logs.grade import GradedLogSet
+from ringscope.support.intake.trees import Member, Student
+
+type _Graded = Sequence[tuple[Student, GradedLogSet]]
+
+
+class FormerGroups:
+    """What the hand-ins in `graded` and the class's rosters show about changes of groups."""
+
+    def __init__(self, graded: _Graded, roster: Roster | None) -> None:
+        self._last_copies: dict[tuple[str, str], Student] = {}
+        for student, _ in sorted(graded, key=lambda attempt: attempt[0].hand_ins[-1:]):
+            if student.platform == "Gradescope":
+                self._last_copies[student.platform, student.attempt] = student
+        self._former_groups: dict[str, set[str]] = defaultdict(set)
+        if roster and roster.platform == "Moodle":
+            groups = {student.id: plain_key(student.group) for student in roster.students}
+            for entry in roster.earlier:
+                group = plain_key(entry.group)
+                if entry.platform == "Moodle" and group not in ("", groups.get(entry.id, group)):
+                    self._former_groups[entry.id].add(group)
+
+    def with_doubts(self, mark: PersonMark, attempts: _Graded) -> PersonMark:
+        """Return `mark` with a doubt about counted work of a former group, among its `attempts`."""
+        owners = {grade.path: student for student, grade in attempts}
+        counted = {}
+        for kind, work in mark.counted.items():
+            reason = work.unclear_return or self._describe(mark.who, owners[work.path])
+            counted[kind] = replace(work, unclear_return=reason)
+        return replace(mark, counted=counted)
+
+    def _describe(self, who: Member, owner: Student) -> str:
+        """Return why the attempt of `owner` may no longer count for the person `who`, or ""."""
+        last = self._last_copies.get((owner.platform, owner.attempt), owner)
+        if last.hand_ins[-1:] > owner.hand_ins[-1:] and who.key not in last.key:
+            return f"hand-in {last.hand_ins[-1]} has the same submission without this student"
+        # Moodle names each member's folder like "Team A-Ann Lee". Both parts may have hyphens.
+        parts = owner.name.split("-")
+        prefixes = {plain_key("".join(parts[:count])) for count in range(1, len(parts))}
+        if owner.platform == "Moodle" and prefixes & self._former_groups[owner.id]:
+            return "this is a group's work, but the roster no longer has the student in that group"
+        return ""
