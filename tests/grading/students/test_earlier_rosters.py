@@ -12,7 +12,9 @@ from ringscope.support.intake.trees import Student
 
 def canvas(**groups):
     ids = {"ann": "1", "bob": "2", "cyd": "3"}
-    students = [Enrolled(name, ids[name], [name], group) for name, group in groups.items()]
+    students = [
+        Enrolled(name, ids[name], [name, ids[name]], group) for name, group in groups.items()
+    ]
     return Roster(students, "Canvas")
 
 
@@ -66,6 +68,7 @@ def test_moodle_folder_with_a_former_name_stays_with_its_student():
     ("names", "roster", "groups"),
     [
         (["red", "blue"], GRADES, ["blue", "red"]),
+        (["team1", "team3"], GRADES, ["team1", "team3"]),
         (["red", "blue"], GROUPS, []),
         (["leeann", "formername"], GRADES, []),
         (["1", "3"], GRADES, []),

@@ -74,7 +74,7 @@ def _is_name_of(name: str, enrolled: Enrolled) -> bool:
     """Return whether `name` contains a login of the student, or a word of the student's name."""
     logins = [alias.partition("@")[0] for alias in enrolled.aliases]
     keys = map(plain_key, [*re.split(r"\W+", enrolled.name), *logins])
-    return any(key in plain_key(name) for key in keys if key)
+    return any(key in plain_key(name) for key in keys if key and not key.isdecimal())
 
 
 class _Matcher:

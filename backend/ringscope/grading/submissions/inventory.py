@@ -114,7 +114,7 @@ class Inventory(msgspec.Struct, frozen=True):
             problems.append(
                 "These submissions are named after groups, but the roster has no groups: "
                 f"{blank_unprintable('; '.join(self.groups))}. So only one member gets each grade. "
-                "Use Canvas's export of the group set as the roster. Later rosters keep its groups."
+                "Use Canvas's export of the group set as the roster. A grade book keeps its groups."
             )
         return problems
 
