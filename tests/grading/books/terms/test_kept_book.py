@@ -151,7 +151,8 @@ def test_imported_grade_of_withdrawn_work_is_a_problem_until_canvas_is_cleared()
     grade("mailed", f"--book={BOOK}")
     export_roster(ann="90", bob="10", dan="90")
     result = grade(f"--book={BOOK}", "--withdraw=2")
-    assert (result.exit_code, "withdrawn: dan (104) has 90" in result.stderr) == (2, True)
+    assert result.exit_code == 2
+    assert "is withdrawn, or that belongs to a former group: dan (104) has 90" in result.stderr
     export_roster(ann="90", bob="10")
     assert grade(f"--book={BOOK}").exit_code == 1
 
