@@ -39,6 +39,17 @@ def test_partner_who_is_removed_from_a_gradescope_submission_is_in_doubt(later, 
     assert list_points(sheet) == {"1": 90, "2": points}
 
 
+def test_old_export_does_not_end_the_doubt_about_a_removed_partner():
+    both, grade = submission("50", 1, AL, BO)
+    sheet = sheet_of((both._replace(hand_ins=(1, 3)), grade), submission("50", 2, AL))
+    assert list_points(sheet) == {"1": 90, "2": None}
+
+
+def test_partner_who_is_added_later_is_not_in_doubt():
+    sheet = sheet_of(submission("50", 2, AL, BO), submission("50", 1, AL))
+    assert list_points(sheet) == {"1": 90, "2": 90}
+
+
 def test_correction_decides_about_a_removed_partner():
     attempts = submission("50", 2, AL), submission("50", 1, AL, BO)
     sheet = sheet_of(*attempts, corrections=[Correction("Bo", 0, "Was never a member", "mp2")])

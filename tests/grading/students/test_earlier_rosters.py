@@ -57,6 +57,12 @@ def test_student_does_not_get_the_group_of_a_namesake_who_has_left():
     ]
 
 
+@pytest.mark.parametrize("platform", ["", "Canvas"])
+def test_namesake_who_joins_later_gets_no_group(platform):
+    before = Roster([Enrolled("Wei Chen", "wc1", ["wc1"], "red")])
+    assert list_groups(before, Roster([Enrolled("Wei Chen", "7", ["wc2"])], platform)) == [""]
+
+
 def test_moodle_folder_with_a_former_name_stays_with_its_student():
     rosters = [Roster([Enrolled(name, "102")], "Moodle") for name in ("Wei Chen", "Vi Chen")]
     old, group = Student("Wei Chen", "102", "Moodle"), Student("Team 4", "102", "Moodle")

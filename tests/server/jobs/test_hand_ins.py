@@ -92,6 +92,19 @@ def test_groups_stay_when_the_exported_grades_become_the_roster(staff):
     assert (staff.points(), staff.read()["problems"]) == (["50", "50"], [])
 
 
+def test_removed_partner_is_in_doubt_even_after_the_old_export_is_uploaded_again(staff):
+    def export(*names):
+        people = "".join(f"  - :name: {name}\n    :sid: {name}1\n" for name in names)
+        index = f"submission_50:\n  :submitters:\n{people}"
+        return in_folder("submission_50", staff.good) | {"submission_metadata.yml": index}
+
+    assert staff.upload({"old.zip": export("Ann", "Bob")})["problems"] == []
+    for files in export("Ann"), export("Ann", "Bob"):
+        [problem] = staff.upload({"export.zip": files})["problems"]
+        assert problem.startswith("Bob (Bob1)")
+        assert "hand-in 2 has the same submission without this student" in problem
+
+
 @only_logs
 def test_repeated_upload_adds_no_hand_in(staff):
     assert [staff.upload_class()["hand_in"] for _ in range(2)] == [1, 0]

@@ -22,10 +22,11 @@ class FormerGroups:
     """What the hand-ins in `graded` and the class's rosters show about changes of groups."""
 
     def __init__(self, graded: _Graded, roster: Roster | None) -> None:
-        self._last_copies: dict[tuple[str, str], Student] = {}
-        for student, _ in sorted(graded, key=lambda attempt: attempt[0].hand_ins[-1:]):
-            if student.platform == "Gradescope":
-                self._last_copies[student.platform, student.attempt] = student
+        #: For the id of each Gradescope submission, its owners as the hand-ins have listed them.
+        self._owners: dict[str, list[Student]] = defaultdict(list)
+        for student, _ in graded:
+            if student.platform == "Gradescope" and student.hand_ins:
+                self._owners[student.attempt].append(student)
         self._former_groups: dict[str, set[str]] = defaultdict(set)
         if roster and roster.platform == "Moodle":
             groups = {student.id: plain_key(student.group) for student in roster.students}
@@ -39,18 +40,30 @@ class FormerGroups:
         owners = {grade.path: student for student, grade in attempts}
         counted = {}
         for kind, work in mark.counted.items():
-            reason = work.unclear_return or self._describe(mark.who, owners[work.path])
+            owner = owners[work.path]
+            reason = work.unclear_return
+            if not reason and owner.platform == "Gradescope":
+                reason = self._describe_removed_partner(mark.who, owner)
+            elif not reason and owner.platform == "Moodle":
+                reason = self._describe_former_group(owner)
             counted[kind] = replace(work, unclear_return=reason)
         return replace(mark, counted=counted)
 
-    def _describe(self, who: Member, owner: Student) -> str:
-        """Return why the attempt of `owner` may no longer count for the person `who`, or ""."""
-        last = self._last_copies.get((owner.platform, owner.attempt), owner)
-        if last.hand_ins[-1:] > owner.hand_ins[-1:] and who.key not in last.key:
-            return f"hand-in {last.hand_ins[-1]} has the same submission without this student"
+    def _describe_removed_partner(self, who: Member, owner: Student) -> str:
+        """Return a doubt if a later export lists the submission of `owner` without `who`, or "".
+
+        The doubt stays if another export lists `who` again, because that may be the old one.
+        """
+        for other in self._owners[owner.attempt]:
+            if who.key not in other.key and other.hand_ins[-1] > owner.hand_ins[0]:
+                return f"hand-in {other.hand_ins[-1]} has the same submission without this student"
+        return ""
+
+    def _describe_former_group(self, owner: Student) -> str:
+        """Return a doubt if the folder of `owner` names a group that the student left, or ""."""
         # Moodle names each member's folder like "Team A-Ann Lee". Both parts may have hyphens.
         parts = owner.name.split("-")
         prefixes = {plain_key("".join(parts[:count])) for count in range(1, len(parts))}
-        if owner.platform == "Moodle" and prefixes & self._former_groups[owner.id]:
+        if prefixes & self._former_groups[owner.id]:
             return "this is a group's work, but the roster no longer has the student in that group"
         return ""

@@ -265,7 +265,8 @@ def _list_doubts(sheet: MarkSheet, platform: str) -> list[str]:
 def _describe_withdrawn(export: Export) -> Iterator[str]:
     """Yield a doubt about our grades on the platform whose students have no work any more."""
     sheet = export.sheet
-    # Otherwise the work may only be missing because an earlier release did not keep it.
+    # Only a withdrawal or a change of groups takes work from a student. Other work may be missing
+    # because an earlier release did not keep it, and then its grade is right.
     has_withdrawal = any(hand_in.is_withdrawn for hand_in in sheet.hand_ins)
     if not (has_withdrawal or any(entry.group for entry in export.roster.earlier)):
         return

@@ -30,12 +30,14 @@ def with_earlier(roster: Roster, entries: Sequence[EarlierEntry]) -> Roster:
         return roster
     roster_index = RosterIndex(roster)
     groups: dict[int, str] = {}
-    # Ids come first, because the namesake of a student may have left the course.
-    for find in roster_index.by_id, roster_index.find_indexes:
-        for entry in entries:
-            indexes = find(entry.who)
-            if len(indexes) == 1:
-                groups.setdefault(indexes[0], entry.group)
+    for entry in entries:
+        # If an id is gone, a student with the same name may be another person.
+        if entry.id:
+            indexes = roster_index.by_id(entry.who)
+        else:
+            indexes = roster_index.find_by_name(entry.name)
+        if len(indexes) == 1:
+            groups.setdefault(indexes[0], entry.group)
     students = [
         replace(student, group=groups.get(index, ""))
         for index, student in enumerate(roster.students)
