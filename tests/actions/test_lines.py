@@ -178,8 +178,7 @@ def test_broken_lines_are_refused(line: str) -> None:
         ("PAUSE 13", "PAUSE needs a peer from 1 to 12, found '13'"),
         (
             "PAUSE 3 UNTIL 100",
-            "PAUSE needs an UNTIL tick that is later than the fault's first tick (100), "
-            "found '100'",
+            "PAUSE needs an UNTIL tick that is later than its first tick (100), found '100'",
         ),
         (
             "RESUME 3 UNTIL 200",
@@ -219,7 +218,7 @@ def test_broken_lines_are_refused(line: str) -> None:
         ("CUT FROM 1-12 TO OTHERS", "so OTHERS is empty; write ALL on both sides, or list"),
         (
             "CUT FROM 1 TO 2 UNTIL soon",
-            "CUT needs an UNTIL tick that is later than the fault's first tick (100), found 'soon'",
+            "CUT needs an UNTIL tick that is later than its first tick (100), found 'soon'",
         ),
         (
             "CLOG UNTIL 200",

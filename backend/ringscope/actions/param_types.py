@@ -242,7 +242,7 @@ class UntilType(ParamType):
 
     def parse(self, line: LineParser) -> int:
         word = line.take_token("a tick after UNTIL").text
-        later = f"an UNTIL tick that is later than the fault's first tick ({line.tick})"
+        later = f"an UNTIL tick that is later than its first tick ({line.tick})"
         until = line.read(word, later, read_whole, line.tick + 1)
         if line.ticks is not None and until > line.ticks:
             raise line.error(f"an UNTIL tick of at most {line.ticks} (the end of the run)", word)

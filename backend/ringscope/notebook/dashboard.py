@@ -172,11 +172,17 @@ class _Cell:
         return self.client.post(f"{_path_of(cell['run'])}/{command}", **arguments)
 
     def send_or_continue(self, command: str, **arguments: object) -> None:
-        """Like `send`, but continue the run if it has finished."""
+        """Like `send`, but continue in a branch if the run has finished, or an action needs one."""
         try:
             self.send(command, **arguments)
         except RefusedError as error:
             info = self.get_info()
+            if error.kind == "needs-branch":
+                self._move_to_branch(info, **arguments)
+                if info["state"] == "running":
+                    self.client.post(f"{_path_of(info['id'])}/pause")
+                    self.send("resume")
+                return
             if error.kind != "ended" or info["state"] != "finished":
                 raise
             self.continue_run(info, **arguments)
@@ -189,9 +195,11 @@ class _Cell:
         The finished run keeps its grade and its id, as it does on the page. Returns the branch's
         `RunInfo`.
         """
-        end = info["tick"]
+        return self._move_to_branch(info, ticks=info["tick"] + _EXTRA_TICKS, **actions)
+
+    def _move_to_branch(self, info: Any, **arguments: object) -> Any:
         path = f"{_path_of(info['id'])}/branches"
-        branch = self.client.post(path, tick=end, ticks=end + _EXTRA_TICKS, **actions)
+        branch = self.client.post(path, tick=info["tick"], **arguments)
         self.client.post(f"{self._path}/run", run=branch["id"])
         return branch
 

@@ -5,13 +5,14 @@ from dataclasses import dataclass
 
 from ringscope.actions.action import Action
 from ringscope.checking.course.official import MAX_MEMBERSHIP_PEERS
-from ringscope.server.problems import as_invalid, invalid
+from ringscope.server.problems import as_invalid, conflict, invalid
 from ringscope.simulation.faults.peers import Join
 from ringscope.simulation.faults.registry import VERBS
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import MAX_FILE, Scenario, ScenarioError
 from ringscope.simulation.scenario.framework_limits import check_added
 from ringscope.simulation.scenario.run_id import parse_all_injected
+from ringscope.simulation.scenario.series_edits import NeedsBranchError
 from ringscope.support.intake.values import RANGE_SIGN, normalize
 from ringscope.support.lazy import lazy_pattern
 from ringscope.support.yielding import in_slices
@@ -77,7 +78,7 @@ class ServerLimits:
     peers: int = 5000
     ticks: int = 10_000
     keys: int = 2_000
-    timeline: int = 10_000  # timeline lines
+    timeline: int = 10_000  # timeline lines, and the actions that they stand for
     named: int = 100_000  # references to peers, summed over all timeline lines
     gossip: int = 100_000_000  # member list entries that all peers together send in a tick
     # Clients
@@ -187,6 +188,13 @@ class ServerLimits:
                     f"{limit}; use `ringscope run` for larger values",
                     "too-large",
                 )
+        if len(scenario.timeline) > self.timeline:
+            raise invalid(
+                f"{scenario.name}.conf: the timeline stands for {len(scenario.timeline):,} "
+                f"actions, but this server allows at most {self.timeline:,}; use `ringscope run` "
+                "for larger scenarios",
+                "too-large",
+            )
         fanout = min(scenario.fanout, scenario.peers)
         if scenario.peers**2 * fanout > self.gossip:
             max_fanout = self.gossip // scenario.peers**2
@@ -206,7 +214,11 @@ class ServerLimits:
         if len(inputs.lines) + len(lines) > self.actions:
             raise invalid(f"a run can have at most {self.actions} injected actions", "too-large")
         with as_invalid(ScenarioError, "invalid-action"):
-            actions = list(parse_all_injected(lines, tick, inputs.scenario, inputs.actions))
+            try:
+                actions = list(parse_all_injected(lines, tick, inputs.scenario, inputs.actions))
+            except NeedsBranchError as error:
+                advice = f"send it as `line` to /api/runs/{{run}}/branches, with `tick` {tick}"
+                raise conflict(f"{error}; {advice}", "needs-branch") from None
             # In a file, an argument outside the allowed choices only causes a warning. A client
             # would not see that warning, and a typo would crash the peer that handles the action.
             for action in actions:

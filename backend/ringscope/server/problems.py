@@ -25,6 +25,7 @@ ProblemKind = Literal[
     "invalid-value",
     "log-replay",
     "malformed-request",
+    "needs-branch",
     "no-code",
     "not-computable",
     "not-done",

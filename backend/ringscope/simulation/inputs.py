@@ -139,7 +139,12 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         """Return the inputs of the same run, extended if needed to last at least `ticks` ticks."""
         if ticks <= self.ticks:
             return self
-        return replace(self, text=with_value(self.text, "TICKS", str(ticks)))
+        text = self.text
+        if self.scenario.series:
+            from ringscope.simulation.scenario.series_edits import fix_ends
+
+            text = fix_ends(self.scenario)
+        return replace(self, text=with_value(text, "TICKS", str(ticks)))
 
     def cluster(self, trace: bool = False, counted: Layer | None = None) -> Cluster:
         """Create a cluster that is ready for the first tick.

@@ -47,6 +47,22 @@ class Draws:
             f"{workload.name}.draw returns the operation {kind}, but the node has no handler for it"
         )
 
+    def translate(self, operation: ClientOperation) -> Request:
+        """Return an operation of the workload in place of an `operation` of the store.
+
+        Where possible, a read is replaced by a read, and a write by a random write.
+        """
+        arguments = operation.tick, operation.via, operation.key
+        if not operation.writes and (
+            read := self._workload.final_read(operation.tick, operation.key, operation.via)
+        ):
+            return read
+        for _ in range(_ATTEMPTS):
+            drawn = self.draw(*arguments)
+            if drawn.writes:
+                return drawn
+        return self.draw(*arguments)
+
     def _words(self, drawn: object) -> list[str]:
         workload = self._workload
         if drawn is None:
@@ -86,26 +102,10 @@ def _tuple_form(operation: Signature) -> str:
 
 
 def translated(actions: Iterable[Action], workload: DeclaredWorkload) -> Iterator[Action]:
-    """Yield `actions`, with each store operation replaced by an operation of `workload`.
-
-    Where possible, a read is replaced by a read, and a write by a random write.
-    """
+    """Yield `actions`, with each store operation replaced by an operation of `workload`."""
     draws = Draws(workload, 1)
     for action in actions:
-        if not isinstance(action, ClientOperation):
-            yield action
-            continue
-        read = None if action.writes else workload.final_read(action.tick, action.key, action.via)
-        yield read or _draw_write(draws, action)
-
-
-def _draw_write(draws: Draws, replaced: ClientOperation) -> Request:
-    """Draw a write in place of `replaced`, or any operation if the workload yields no write."""
-    for _ in range(_ATTEMPTS):
-        drawn = draws.draw(replaced.tick, replaced.via, replaced.key)
-        if drawn.writes:
-            return drawn
-    return draws.draw(replaced.tick, replaced.via, replaced.key)
+        yield draws.translate(action) if isinstance(action, ClientOperation) else action
 
 
 def with_workload(

@@ -72,7 +72,7 @@ export function isPlayedOut({ tick, until, is_fault }: ActionInfo, model: RunMod
   const { live, info, operations, properties, grade } = model;
   if (!live || !info) return false;
   if (!is_fault)
-    return live.tick > tick + 1 && operations.every(({ started, ended }) => started < tick || ended !== null);
+    return live.tick > tick + 1 && operations.every(({ started, ended }) => started !== tick || ended !== null);
   if (typeof grade?.audit_progress === "number") return false;
   if (grade && grade.tick <= live.tick && failureSince(tick, grade) !== null) return true;
   if (scoreOf(grade)?.open) return false;

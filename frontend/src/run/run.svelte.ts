@@ -169,6 +169,7 @@ export class Run extends PlayedRun {
     if (isProblem(answer)) {
       // The run may have reached its end after the tick that the user saw.
       if (isNotYours(answer) || isOfKind(answer, "ended")) return "needsBranch";
+      if (isOfKind(answer, "needs-branch")) return "needsBranch";
       onRejected(answer);
       return "rejected";
     }
@@ -188,6 +189,14 @@ export class Run extends PlayedRun {
   /** Open and play a branch in which the action `line` is injected at `tick`. Resolves to null if that is rejected. */
   actAt(tick: number, line: string): Promise<RunInfo | null> {
     return this.openBranch({ tick, line, ticks: this.lengthOfBranch(tick) }, { start: "playsOut" });
+  }
+
+  /** Start or stop the clients' load at the cursor. The load is a line of the scenario, so this opens a branch. */
+  async switchLoad(isOn: boolean): Promise<void> {
+    const tick = this.position;
+    const [line, label] = isOn ? ["LOAD", "busy clients"] : ["LOAD 0", "idle clients"];
+    const start = isOn || this.isMoving ? "plays" : "waits";
+    await this.openBranch({ tick, line, label, ticks: this.lengthOfBranch(tick) }, { start });
   }
 
   /** Keep the cursor at the challenge's snapshot, and offer the action that should make the run fail. */
@@ -301,7 +310,7 @@ export class Run extends PlayedRun {
       if (start !== "waits") {
         const { model, snapshot, grade } = this;
         const info = await resumeRun(branch.id);
-        const awaited = start === "playsOut" ? info.injected.at(-1)! : null;
+        const awaited = start === "playsOut" ? (info.injected.findLast(({ tick }) => tick === info.forked_at) ?? null) : null;
         leaveBranchStart({ model: modelOfBranch(model, info, snapshot, grade), awaited });
       }
       void this.playback.handle({ type: "left" });

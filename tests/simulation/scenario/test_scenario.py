@@ -267,7 +267,7 @@ def test_invalid_text_gets_a_single_line_error_with_location_and_advice(
         (
             "AT 100 DROP 0.1 UNTIL 100",
             2,
-            "an UNTIL tick that is later than the fault's first tick (100)",
+            "an UNTIL tick that is later than its first tick (100)",
         ),
         ("AT 100 DROP 0.1 UNTIL 701", 2, "at most 700 (the end of the run)"),
         ("AT 100 DROP 0.1 UNTIL 300\nAT 200 DROP 0.2", 3, "(line 2) lasts until tick 300"),

@@ -163,6 +163,7 @@ class RunInfo(msgspec.Struct, frozen=True):
             is empty in lists of runs.
         subject: Whose code the peers run, and its version. It is null for the replay of a log,
             and if the scenario cannot be read.
+        loads: For each `LOAD` line that sends operations, its first tick and the tick of its end.
     """
 
     id: str
@@ -201,6 +202,7 @@ class RunInfo(msgspec.Struct, frozen=True):
     notes: Sequence[str] = ()
     premises: Sequence[Premise] = ()
     subject: Subject | None = None
+    loads: Sequence[tuple[int, int]] = ()
 
 
 def run_info(
@@ -231,6 +233,7 @@ def run_info(
         tested_key = inputs.tested_key if with_text else None
         notes = inputs.scenario.idle_words if with_text else ()
         subject: Subject | None = subject_of(inputs.scenario)
+        loads = _list_load_ticks(inputs.scenario)
         premises = []
         if with_text:
             premises += list_premises(inputs.scenario)
@@ -242,6 +245,7 @@ def run_info(
         node = None
         injected, faults, tested_key, notes, premises = (), (), None, (), []
         subject = None
+        loads = []
     return RunInfo(
         id=id,
         name=inputs.name,
@@ -276,7 +280,17 @@ def run_info(
         notes=notes,
         premises=premises,
         subject=subject,
+        loads=loads,
     )
+
+
+def _list_load_ticks(scenario: Scenario) -> list[tuple[int, int]]:
+    if not scenario.series:
+        return []
+    from ringscope.simulation.scenario.series_edits import list_loads
+
+    ticks = ((entry.series.tick, entry.end) for entry in list_loads(scenario))
+    return [(first, end) for first, end in ticks if first < end]
 
 
 @lru_cache(maxsize=16)

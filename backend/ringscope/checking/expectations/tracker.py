@@ -23,6 +23,8 @@ from ringscope.simulation.scenario.expectations import Answer, Expectation
 
 _DEEDS = {"success": "succeeds", "failure": "fails", "timeout": "times out"}
 
+type _Start = OperationStarted | ActionRejected
+
 
 class _Decision(NamedTuple):
     """The result of an expectation, which is final after `tick`. None means "not decided"."""
@@ -30,6 +32,33 @@ class _Decision(NamedTuple):
     passed: bool | None
     tick: int
     observation: Observation
+
+
+class _Operations:
+    """The operations of one line that expects an answer. With `EVERY` or `LOAD`, there are many.
+
+    Attributes:
+        count: The number of all operations of the line.
+        planned: For each tick to come, the indexes of these operations among those of the tick.
+        running: The operations that have begun, and have no result yet.
+        worst: The first result that is not decided, or else the latest one, which has passed.
+    """
+
+    def __init__(self) -> None:
+        self.count = 0
+        self.planned: dict[int, list[int]] = {}
+        self.running: list[_Start] = []
+        self.worst: _Decision | None = None
+
+    def describe(self, decision: _Decision, start: _Start) -> _Decision:
+        """Return the `decision` about one operation, with words for which one it is about."""
+        if self.count == 1:
+            return decision
+        observation = decision.observation
+        seen = f"{observation.seen} It was sent at tick {start.tick}."
+        if decision.passed:
+            seen = f"All {self.count:,} operations ended as expected."
+        return decision._replace(observation=observation._replace(seen=seen))
 
 
 class ExpectationTracker:
@@ -47,9 +76,8 @@ class ExpectationTracker:
         # The following dictionaries use the line of an expectation as its key.
         self._decisions: dict[int, _Decision] = {}
         self._gaps: dict[int, _Decision] = {}  # The first tick that could not show an UNTIL.
-        self._positions = _find_positions(scenario, run.seed)
-        self._starts: dict[int, OperationStarted | ActionRejected] = {}
-        self._starts_in_tick: list[OperationStarted | ActionRejected] = []
+        self._operations = _plan_operations(scenario, run.seed)
+        self._starts_in_tick: list[_Start] = []
 
     def on_event(self, event: AnyEvent) -> None:
         """Update the state, and evaluate the active expectations if a tick ends."""
@@ -76,7 +104,7 @@ class ExpectationTracker:
         if expectation.condition:
             decision = self._check_condition(expectation, tick)
         else:
-            decision = self._check_answer(expectation, tick)
+            decision = self._check_answers(expectation, tick)
         if decision is None:
             return False
         crash = self._crash
@@ -105,11 +133,26 @@ class ExpectationTracker:
             return _Decision(None, tick, gap.observation._replace(seen=seen))
         return decision if is_last else None
 
-    def _check_answer(self, expectation: Expectation, tick: int) -> _Decision | None:
-        line = expectation.line
-        if tick == expectation.first:
-            self._starts[line] = self._starts_in_tick[self._positions[line]]
-        start = self._starts[line]
+    def _check_answers(self, expectation: Expectation, tick: int) -> _Decision | None:
+        """Fail at the first wrong answer. Pass when each operation of the line has a right one."""
+        operations = self._operations[expectation.line]
+        running = operations.running
+        running += (self._starts_in_tick[index] for index in operations.planned.pop(tick, ()))
+        operations.running = []
+        for start in running:
+            decision = self._check_answer(expectation, start, tick)
+            if decision is None:
+                operations.running.append(start)
+            elif decision.passed is False:
+                return operations.describe(decision, start)
+            elif operations.worst is None or operations.worst.passed:
+                operations.worst = operations.describe(decision, start)
+        if operations.planned or operations.running:
+            return None
+        assert operations.worst is not None
+        return operations.worst._replace(tick=tick)
+
+    def _check_answer(self, expectation: Expectation, start: _Start, tick: int) -> _Decision | None:
         if isinstance(start, ActionRejected):
             seen = f"The operation did not start. {start.reason}"
             return _Decision(None, tick, Observation(False, seen))
@@ -179,18 +222,20 @@ def _list_properties(expectations: Sequence[Expectation]) -> set[str]:
     return {name for found in conditions for fact in found.facts if (name := fact.guarantee)}
 
 
-def _find_positions(scenario: Scenario, seed: int) -> dict[int, int]:
-    """Map the line of each operation to the number of operations before it in the same tick.
+def _plan_operations(scenario: Scenario, seed: int) -> dict[int, _Operations]:
+    """Return the operations of each line that expects an answer.
 
     The cluster applies the operations of the course's test first, and injected ones last.
     """
+    by_line = {found.line: _Operations() for found in scenario.expectations if found.operation}
     counts: dict[int, int] = defaultdict(int)
     for action in course_timeline(scenario, seed):
         if isinstance(action, ClientOperation):
             counts[action.tick] += 1
-    positions = {}
     for action, line in zip(scenario.timeline, scenario.lines, strict=True):
         if isinstance(action, ClientOperation):
-            positions[line] = counts[action.tick]
+            if operations := by_line.get(line):
+                operations.planned.setdefault(action.tick, []).append(counts[action.tick])
+                operations.count += 1
             counts[action.tick] += 1
-    return positions
+    return by_line

@@ -260,7 +260,8 @@ def branch(
     """Create a paused run that shares its first `tick` ticks with an existing run.
 
     If `line` is given, these actions are injected into the new run at that tick. The new run lacks
-    all actions that were injected from that tick on, or only the actions in `without`.
+    all actions that were injected from that tick on, or only the actions in `without`. A line
+    with `EVERY` or `LOAD` becomes part of the new run's scenario.
     """
     caller = server.caller
     session = server.runs.branch(

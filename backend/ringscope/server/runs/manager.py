@@ -21,7 +21,7 @@ from ringscope.server.ids import new_id, now
 from ringscope.server.jobs.worker_pool import WorkerPool
 from ringscope.server.jobs.worker_process import WorkerDiedError
 from ringscope.server.limits import ServerLimits, is_large
-from ringscope.server.problems import ProblemError, conflict, invalid, not_found
+from ringscope.server.problems import ProblemError, as_invalid, conflict, invalid, not_found
 from ringscope.server.runs.broadcast import Broadcaster
 from ringscope.server.runs.capacity import RunCapacity
 from ringscope.server.runs.given_grade import is_from_earlier_release
@@ -36,6 +36,7 @@ from ringscope.server.storage.storage import Storage
 from ringscope.server.storage.stored_run import RunEntry, StoredRun, check_label, family
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import ScenarioError
+from ringscope.simulation.scenario.series_edits import add_series
 from ringscope.support.yielding import yielding
 
 _log = logging.getLogger(__name__)
@@ -230,7 +231,8 @@ class RunManager:
         is given.
 
         Args:
-            line: Actions to inject into the branch at `tick`, if any.
+            line: Actions to inject into the branch at `tick`, if any. A line with `EVERY` or `LOAD`
+                is added to the scenario instead.
             client: The address of the caller.
             owner: The caller's guest key, or an empty string for a client with the token.
             ticks: The minimum length of the branch, which lets it continue past the parent's end.
@@ -245,10 +247,14 @@ class RunManager:
                 "use `ringscope run` for longer runs",
                 "too-large",
             )
-        if without:
-            inputs = remove_actions(parent.inputs, without, tick).lengthened(ticks)
-        else:
-            inputs = parent.inputs.truncated(tick).lengthened(ticks)
+        inputs = remove_actions(parent.inputs, without, tick) if without else parent.inputs
+        inputs = inputs.lengthened(ticks)
+        first_dropped_tick = tick
+        if line and (extended := self._add_series(inputs, line, tick)):
+            inputs, line = extended
+            first_dropped_tick += 1  # A series is added to the actions that wait for this tick.
+        if not without:
+            inputs = inputs.truncated(first_dropped_tick)
         stored = replace(
             parent, id=new_id(), inputs=inputs, tick=tick, state="paused",
             created=now(), error=None, parent=run, forked_at=tick, label=check_label(label),
@@ -265,6 +271,22 @@ class RunManager:
                 self.delete(session.id)
                 raise
         return session
+
+    def _add_series(
+        self, inputs: RunInputs, line: str | list[str], tick: int
+    ) -> tuple[RunInputs, list[str]] | None:
+        """Return `inputs` with the lines that have `EVERY` or `LOAD`, and the lines to inject.
+
+        Returns None if all lines can be injected.
+        """
+        lines = [line] if isinstance(line, str) else line
+        with as_invalid(ScenarioError, "invalid-action"), yielding(self._runtime.time_slice()):
+            scenario, others = add_series(inputs.scenario, lines, tick, inputs.peers)
+        if scenario is inputs.scenario:
+            return None
+        self._limits.check_text(scenario.text, scenario.name)
+        self._limits.check(scenario)
+        return replace(inputs, text=scenario.text), others
 
     def relabel(self, run: str, label: str) -> RunInfo:
         """Change the label of a run."""

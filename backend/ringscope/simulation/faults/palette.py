@@ -118,7 +118,8 @@ def timeline_words() -> list[ConfWord]:
     verbs: dict[str, ConfWord] = {}
     at = "Something happens at this tick, before any peer takes its turn."
     until = (
-        "The first tick without the fault. By default, the fault lasts to the end of the run. "
+        "The first tick without the fault or the repeated operations. By default, they last to the "
+        "end of the run. "
         "After EXPECT, the condition must be true in each tick before this one."
     )
     keywords = {

@@ -98,8 +98,8 @@ def cuts_power(action: Action) -> bool:
 
 
 class FailRandom(Crash):
-    """A random live member crashes. It simulates an unplanned failure. Watch whether the result
-    depends on which peer crashes, by trying other seeds.
+    """A random live member crashes, or three with FAIL RANDOM 3. It simulates an unplanned failure.
+    Watch whether the result depends on which peer crashes, by trying other seeds.
     """
 
     title = "Crash at random"
@@ -294,7 +294,8 @@ class Slow(SpeedFault):
 
     every: Annotated[
         TicksFromTwo,
-        "The number of ticks between a slow peer's turns (SLOW), or between crashes (CHURN).",
+        "The number of ticks between repeated operations, a slow peer's turns (SLOW), or crashes "
+        "(CHURN).",
     ]
     until: Until = None
 

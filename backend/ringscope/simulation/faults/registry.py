@@ -166,15 +166,8 @@ def parse_action(
     Raises:
         ScenarioError: If the line is invalid.
     """
-    if timed := re.match(r"(?i)\s*AT\s+(\d{1,18})[\s,:]+", line):
-        line = line[timed.end() :]
-        if int(timed[1]) != tick:
-            raise ScenarioError(
-                f"this action takes effect at tick {tick}, not {timed[1]}; write {shown(line)} "
-                "without AT, or add the line to the scenario"
-            )
     try:
-        return parse_tokens(tokenize(respell_action(line, VERBS)), tick, peers, ticks, workload)
+        return parse_tokens(split_typed(line, tick), tick, peers, ticks, workload)
     except ScenarioError:
         if split_expectation(line)[1]:
             raise ScenarioError(
@@ -182,6 +175,21 @@ def parse_action(
                 "use Save as test"
             ) from None
         raise
+
+
+def split_typed(line: str, tick: int) -> list[Token]:
+    """Return the words of an action that a user typed for `tick`, in the parser's spelling.
+
+    Raises `ScenarioError` if the line begins with `AT` and another tick.
+    """
+    if timed := re.match(r"(?i)\s*AT\s+(\d{1,18})[\s,:]+", line):
+        line = line[timed.end() :]
+        if int(timed[1]) != tick:
+            raise ScenarioError(
+                f"this action takes effect at tick {tick}, not {timed[1]}; write {shown(line)} "
+                "without AT, or add the line to the scenario"
+            )
+    return tokenize(respell_action(line, VERBS))
 
 
 def usage(verb: str) -> str:
@@ -206,11 +214,8 @@ def parse_tokens(
     `peers` and `ticks` limit the valid peer numbers and ticks. The operations of `workload` replace
     those of the built-in store. Raises `ScenarioError` if the words are invalid.
     """
-    if ticks is not None and not 0 <= tick < ticks:
-        raise ScenarioError(
-            f"tick {tick} is not in this run, which has ticks 0 to {ticks - 1}; "
-            "choose an earlier tick or raise TICKS"
-        )
+    if ticks is not None:
+        check_tick(tick, ticks)
     if not words:
         raise ScenarioError(
             f"the action is missing after AT {tick}; write for example AT {tick} FAIL 3"
@@ -225,6 +230,15 @@ def parse_tokens(
         if (verb := " ".join(bare[:length])) in VERBS:
             return VERBS[verb].parse(LineParser(verb, usage, words[length:], tick, peers, ticks))
     raise _unknown_verb(words[0].text)
+
+
+def check_tick(tick: int, ticks: int) -> None:
+    """Raise `ScenarioError` unless a run of `ticks` ticks has this `tick`."""
+    if not 0 <= tick < ticks:
+        raise ScenarioError(
+            f"tick {tick} is not in this run, which has ticks 0 to {ticks - 1}; "
+            "choose an earlier tick or raise TICKS"
+        )
 
 
 def suggest_verb(word: str) -> str:

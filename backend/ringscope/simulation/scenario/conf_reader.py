@@ -3,11 +3,13 @@
 `scenario._read_fields` calls these steps in order, and stores their results.
 """
 
+__lazy_modules__ = ["ringscope.simulation.scenario.series"]
+
 import re
 from collections.abc import Callable, Container, Iterable, Mapping, Sequence
 from functools import partial
 from itertools import islice
-from operator import itemgetter
+from operator import attrgetter, itemgetter
 from typing import TYPE_CHECKING, Any
 
 import msgspec
@@ -15,9 +17,18 @@ import msgspec
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import ScenarioError, Token, tokenize
 from ringscope.actions.operations import ClientOperation
-from ringscope.simulation.faults.registry import parse_line, parse_tokens, split_tick, validate
+from ringscope.actions.param_types import MAX_TICKS
+from ringscope.simulation.faults.registry import parse_tokens, split_tick, validate
 from ringscope.simulation.faults.validation import TimelineValidator
-from ringscope.simulation.scenario.conf_syntax import ErrorCollector, parse_entries
+from ringscope.simulation.scenario.conf_syntax import ConfEntry, ErrorCollector, parse_entries
+from ringscope.simulation.scenario.series import (
+    RandomCrashes,
+    Series,
+    SeriesLine,
+    SeriesWriter,
+    find_late_options,
+    find_series,
+)
 from ringscope.simulation.scenario.settings import (
     MAX_PEERS,
     MAX_POSITIONS,
@@ -26,6 +37,7 @@ from ringscope.simulation.scenario.settings import (
     Setting,
 )
 from ringscope.support.intake.values import shown
+from ringscope.support.lazy import lazy_pattern
 from ringscope.support.yielding import in_slices
 
 if TYPE_CHECKING:
@@ -34,6 +46,10 @@ if TYPE_CHECKING:
 
 #: No action has this many arguments. The limit keeps a long line of the word EXPECT quick.
 _MAX_KEYWORD_TRIES = 20
+#: A line without these words is no series. Most scenarios then need not import that module.
+_SERIES_WORDS = lazy_pattern(r"(?i)\b(?:LOAD|RANDOM|EVERY)\b")
+
+type _Parse = Callable[[list[Token]], "Action | Series"]
 
 
 def find_unreadable_text(text: str) -> str | None:
@@ -65,6 +81,8 @@ class ConfReader:
         values: The valid values of the built-in settings, by fields such as `peers`.
         invalid_fields: The fields that have a line, but no value in `values`.
         expectations: The valid expectations that `read_timeline` has found.
+        series: The valid lines with many actions that `read_timeline` has found.
+        peers: The highest peer number that `read_timeline` has found.
     """
 
     def __init__(
@@ -73,6 +91,8 @@ class ConfReader:
         self._complaints = complaints
         self.entries = list(in_slices(parse_entries(text, complaints, settings)))
         self.expectations: list[Expectation] = []
+        self.series: list[SeriesLine] = []
+        self.peers = 0
         self.lines: dict[str, int] = {}
         by_field: dict[str, Any] = {}
         for entry in self.entries:
@@ -107,7 +127,8 @@ class ConfReader:
             with self._complaints.at_line(entry.line):
                 is_action = entry.key is None and "EXPECT" not in entry.value.upper()
                 if is_action and "node" not in self.lines:
-                    parse_line(entry.value, MAX_PEERS)
+                    tick, words = split_tick(entry.value)
+                    _parse_any(words, tick, MAX_PEERS, max(MAX_TICKS, tick + 1), None)
 
     # --- settings that must fit together ----------------------------------------------------------
 
@@ -158,13 +179,54 @@ class ConfReader:
     # --- the timeline -----------------------------------------------------------------------------
 
     def read_timeline(
-        self, cluster: TimelineValidator, ticks: int, workload: "DeclaredWorkload | None"
+        self,
+        new_validator: Callable[[], TimelineValidator],
+        settings: ScenarioSettings,
+        workload: "DeclaredWorkload | None",
     ) -> list[NumberedAction]:
         """Return the valid actions with their lines, and report those that contradict others.
 
         The `AT` lines are read in order of tick, because a JOIN adds a peer for the lines after it.
         """
-        timed: list[tuple[int, int, list[Token]]] = []
+        ticks = settings.ticks
+        cluster = new_validator()
+        timeline = []
+        series: dict[int, Series] = {}
+        expected_of_series: dict[int, list[Token]] = {}
+        for tick, entry, words in self._sort_by_tick(ticks):
+            line = entry.line
+            with self._complaints.at_line(line):
+                read = _parse_any if _SERIES_WORDS.search(entry.value) else parse_tokens
+                parse = partial(
+                    read, tick=tick, peers=cluster.peers, ticks=ticks, workload=workload
+                )
+                found, expected = _split_line(entry.value, words, parse)
+                if found is None or isinstance(found, Action):
+                    if found:
+                        validate(cluster, found, line)
+                        timeline.append(NumberedAction(found, line))
+                    if expected is not None:
+                        self._add_expectation(expected, line, tick, ticks, found)
+                    continue
+                if isinstance(found, RandomCrashes) and found.count:
+                    cluster.random_failures = True
+                series[line] = found
+                if expected is not None:
+                    expected_of_series[line] = expected
+        if series:
+            writer = SeriesWriter(series, ticks - settings.operation_timeout, workload)
+            for line in series:
+                with self._complaints.at_line(line):
+                    timeline += self._write_out(writer, line, expected_of_series.get(line), ticks)
+            timeline.sort(key=attrgetter("action.tick", "line"))
+            self._check_coordinators(timeline, series, new_validator())
+        self.peers = cluster.peers
+        self._note_similar_keys(timeline)
+        return timeline
+
+    def _sort_by_tick(self, ticks: int) -> list[tuple[int, ConfEntry, list[Token]]]:
+        """Return each `AT` line with its tick and its other words. Read the `EXPECT` lines."""
+        timed = []
         for entry in self.entries:
             if entry.key is None:
                 with self._complaints.at_line(entry.line):
@@ -172,26 +234,34 @@ class ConfReader:
                         self._add_expectation(tokenize(entry.value)[1:], entry.line, None, ticks)
                     else:
                         tick, words = split_tick(entry.value)
-                        timed.append((tick, entry.line, words))
-        with_keyword = {entry.line for entry in self.entries if "EXPECT" in entry.value.upper()}
-        timeline = []
-        for tick, line, words in sorted(timed, key=itemgetter(0)):
-            with self._complaints.at_line(line):
-                expected = None
-                if line in with_keyword:
-                    parse = partial(
-                        parse_tokens, tick=tick, peers=cluster.peers, ticks=ticks, workload=workload
-                    )
-                    action, expected = _split_at_keyword(words, parse)
-                else:
-                    action = parse_tokens(words, tick, cluster.peers, ticks, workload)
-                if action:
-                    validate(cluster, action, line)
-                    timeline.append(NumberedAction(action, line))
-                if expected is not None:
-                    self._add_expectation(expected, line, tick, ticks, action)
-        self._note_similar_keys(timeline)
-        return timeline
+                        timed.append((tick, entry, words))
+        return sorted(timed, key=itemgetter(0))
+
+    def _write_out(
+        self, writer: "SeriesWriter", line: int, expected: Sequence[Token] | None, ticks: int
+    ) -> list[NumberedAction]:
+        """Return the actions of the series in `line`, and add what is `expected` of them."""
+        entry, actions = writer.write_out(line)
+        self.series.append(entry)
+        if expected is not None:
+            first = actions[0] if actions else None
+            self._add_expectation(
+                expected, line, entry.series.tick, ticks, first, str(entry.series)
+            )
+        return [NumberedAction(action, line) for action in actions]
+
+    def _check_coordinators(
+        self, timeline: Sequence[NumberedAction], lines: Iterable[int], cluster: TimelineValidator
+    ) -> None:
+        """Report each of the series in `lines` that goes on while its peer after `VIA` is down."""
+        unreported = set(lines)
+        for numbered in in_slices(timeline):
+            try:
+                validate(cluster, numbered.action, numbered.line)
+            except ScenarioError as error:
+                if numbered.line in unreported:
+                    unreported.remove(numbered.line)
+                    self._complaints.add(error, numbered.line)
 
     def _add_expectation(
         self,
@@ -200,6 +270,7 @@ class ConfReader:
         tick: int | None,
         ticks: int,
         action: Action | None = None,
+        series: str = "",
     ) -> None:
         # Most scenarios have no expectations, and every command waits for this module's imports.
         from ringscope.simulation.scenario.expectations import MAX_EXPECTATIONS, parse_expectation
@@ -208,9 +279,9 @@ class ConfReader:
             raise ScenarioError(
                 f"a scenario can have at most {MAX_EXPECTATIONS:,} expectations; split this test"
             )
-        self.expectations.append(parse_expectation(words, line, tick, ticks, action))
+        self.expectations.append(parse_expectation(words, line, tick, ticks, action, series))
 
-    def check_expectations(self, peers: int, timeline: Sequence[Action] | None) -> None:
+    def check_expectations(self, timeline: Sequence[Action] | None) -> None:
         """Report the expectations that name a peer, operation or key that the run lacks.
 
         `timeline` has all actions of the run, or is None if they depend on the seed.
@@ -224,7 +295,7 @@ class ConfReader:
             keys = dict.fromkeys(used)
         for expectation in self.expectations:
             with self._complaints.at_line(expectation.line):
-                check_subjects(expectation, peers, operations, keys)
+                check_subjects(expectation, self.peers, operations, keys)
 
     def _note_similar_keys(self, timeline: Sequence[NumberedAction]) -> None:
         """Add a note for each key that is never created and is probably a mistake.
@@ -252,9 +323,34 @@ class ConfReader:
                 )
 
 
+def _parse_any(
+    words: list[Token], tick: int, peers: int, ticks: int, workload: "DeclaredWorkload | None"
+) -> "Action | Series":
+    series = find_series(words, tick, peers, ticks, workload)
+    return series or parse_tokens(words, tick, peers, ticks, workload)
+
+
+def _split_line(
+    text: str, words: list[Token], parse: _Parse
+) -> "tuple[Action | Series | None, list[Token] | None]":
+    """Return the action or series in the `words` of the line `text`, and the words after `EXPECT`.
+
+    Either is None if it is missing.
+    """
+    if "EXPECT" not in text.upper():
+        return parse(words), None
+    found, expected = _split_at_keyword(words, parse)
+    if found and expected and _SERIES_WORDS.search(text):
+        index = find_late_options(found, expected)
+        if index is not None:
+            before_keyword = words[: -len(expected) - 1]
+            return parse(before_keyword + expected[index:]), expected[:index]
+    return found, expected
+
+
 def _split_at_keyword(
-    words: list[Token], parse: Callable[[list[Token]], Action]
-) -> tuple[Action | None, list[Token] | None]:
+    words: list[Token], parse: _Parse
+) -> "tuple[Action | Series | None, list[Token] | None]":
     """Return the action before `EXPECT` and the words after it. Either is None if it is missing.
 
     A key or a value may also be the word EXPECT, so the keyword must follow a complete action.

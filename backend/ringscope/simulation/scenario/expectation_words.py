@@ -1,10 +1,23 @@
-"""List what an editor can offer in an `EXPECT` line, from the forms that the parser accepts."""
+"""List what an editor can offer after `EXPECT` and `LOAD`, from what the parser accepts."""
 
 import re
 
 from ringscope.simulation.faults.palette import ConfWord
 from ringscope.simulation.scenario.conditions import CONDITION_FORMS
 from ringscope.simulation.scenario.expectations import ANSWER_FORMS
+from ringscope.simulation.scenario.series import LOAD_EXAMPLE
+
+
+def series_words() -> list[ConfWord]:
+    """Return the words of a `LOAD` line that no other line has."""
+    load = "Clients create many keys, and then keep reading and updating them."
+    rate = "PER TICK follows the number of operations in each tick. The default is 1."
+    reads = "The share of reads in a load. The other operations are updates. The default is 0.5."
+    return [
+        ConfWord("LOAD", "verb", f"LOAD or {LOAD_EXAMPLE}", load),
+        ConfWord("PER", "keyword", "LOAD 2 PER TICK", rate),
+        ConfWord("READS", "keyword", "LOAD READS 0.9", reads),
+    ]
 
 
 def expectation_words() -> list[ConfWord]:

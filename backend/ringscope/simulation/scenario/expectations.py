@@ -26,7 +26,7 @@ from ringscope.support.intake.values import QUOTES, UnreadableError, read_whole,
 MAX_EXPECTATIONS = 2_000
 
 type AnswerKind = Literal["success", "failure", "timeout", "no success", "value"]
-#: - "answer": The operation on the same line ends like this.
+#: - "answer": Each operation of the same line ends like this.
 #: - "at", "end": The condition is true after one tick, which is the last one for "end".
 #: - "within": The condition is true after some tick of a range.
 #: - "until": The condition is true after each tick of a range.
@@ -69,7 +69,8 @@ class Expectation(msgspec.Struct, frozen=True):
         text: The whole line, without its comment.
         first: The first tick after which the condition is evaluated, or the operation's tick.
         last: The last such tick. For an operation, it is the last tick of the run.
-        answers: The answers that are right. One of them is enough.
+        operation: The operation of the line, or the first one if the line has many.
+        answers: The answers that are right. Each operation of the line must get one of them.
     """
 
     line: int
@@ -92,7 +93,12 @@ def find_keywords(words: Sequence[Token]) -> Iterator[int]:
 
 
 def parse_expectation(
-    words: Sequence[Token], line: int, tick: int | None, ticks: int, action: Action | None = None
+    words: Sequence[Token],
+    line: int,
+    tick: int | None,
+    ticks: int,
+    action: Action | None = None,
+    series: str = "",
 ) -> Expectation:
     """Parse the `words` after the keyword `EXPECT`, or raise `ScenarioError`.
 
@@ -100,6 +106,7 @@ def parse_expectation(
         tick: The tick of the line, or None if the line has no `AT`.
         ticks: The length of the run.
         action: The action before the keyword, if there is one.
+        series: The line before the keyword, if it has many actions. `action` is then the first.
     """
     written = _join(words)
     if not words:
@@ -110,8 +117,8 @@ def parse_expectation(
         raise ScenarioError(f"EXPECT is followed by more than {2 * MAX_TEXT} characters")
     if tick is not None and tick >= ticks:
         raise _outside_run(tick, ticks)
-    head = "" if tick is None else f"AT {tick} "
-    text = f"{action} EXPECT {written}" if action else f"{head}EXPECT {written}"
+    head = "" if tick is None else f"AT {tick}"
+    text = f"{series or action or head} EXPECT {written}".lstrip()
     if isinstance(action, ClientOperation):
         answers = _parse_answers(words, action)
         return Expectation(line, text, "answer", action.tick, ticks - 1, None, action, answers)

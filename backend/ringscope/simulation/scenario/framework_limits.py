@@ -121,12 +121,14 @@ def fit_shipped(scenario: Scenario) -> Scenario:
 
 def list_errors(scenario: Scenario) -> list[ScenarioError]:
     """Return an error for each line of `scenario` that the framework cannot handle."""
-    errors = []
+    errors: dict[int, ScenarioError] = {}  # By line, because a series has many operations.
     unsupported = _list_unsupported(scenario, scenario.seed, scenario.timeline)
     extra = _list_extra_values(scenario.timeline, is_saved=_is_saved(scenario))
     for index, error in (*extra, *unsupported):
-        errors.append(error.with_location(f"{scenario.name}.conf", scenario.lines[index]))
-    return errors
+        line = scenario.lines[index]
+        if line not in errors:
+            errors[line] = error.with_location(f"{scenario.name}.conf", line)
+    return list(errors.values())
 
 
 def check_scenario(scenario: Scenario, known: Scenario | None = None) -> None:

@@ -54,9 +54,20 @@ def parse_all_injected(
             with suppress(ScenarioError):
                 validate(cluster, earlier, at_line)
     for line in lines:
-        action = parse_action(line, tick, cluster.peers, scenario.ticks, scenario.workload)
-        validate(cluster, action, INJECTED_LINE)
-        yield action
+        for action in _parse_injected(line, tick, cluster.peers, scenario):
+            validate(cluster, action, INJECTED_LINE)
+            yield action
+
+
+def _parse_injected(line: str, tick: int, peers: int, scenario: Scenario) -> list[Action]:
+    try:
+        return [parse_action(line, tick, peers, scenario.ticks, scenario.workload)]
+    except ScenarioError:
+        from ringscope.simulation.scenario.series_edits import parse_as_crashes
+
+        if (crashes := parse_as_crashes(line, tick, peers, scenario)) is None:
+            raise
+        return crashes
 
 
 def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str:

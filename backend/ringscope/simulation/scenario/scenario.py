@@ -69,6 +69,7 @@ if TYPE_CHECKING:
     from ringscope.peers.python.loading.old_rules import NodeVersions
     from ringscope.simulation.faults.palette import ConfWord
     from ringscope.simulation.scenario.expectations import Expectation
+    from ringscope.simulation.scenario.series import SeriesLine
     from ringscope.workloads.declared import DeclaredWorkload
 
 #: The largest file that is read, in bytes.
@@ -98,6 +99,7 @@ class Scenario(ScenarioSettings):
     Attributes:
         timeline: The actions of the `AT` lines, sorted by tick.
         lines: The line number of each action in `timeline`.
+        series: The lines that stand for many actions, such as `LOAD`. `timeline` has these actions.
         expectations: What the `EXPECT` parts of the text require, in the order of their lines.
         code: The loaded code of `node`, or None for the built-in store.
         constants: The (name, value) pairs that the text sets for constants of that code.
@@ -115,6 +117,7 @@ class Scenario(ScenarioSettings):
     default_rules: InitVar[int] = NEWEST_RULES
     timeline: tuple[Action, ...] = field(default=(), init=False)
     lines: tuple[int, ...] = field(default=(), init=False)
+    series: tuple[SeriesLine, ...] = field(default=(), init=False, repr=False, compare=False)
     expectations: tuple[Expectation, ...] = field(default=(), init=False, repr=False, compare=False)
     code: NodeCode | None = field(default=None, init=False, repr=False, compare=False)
     constants: tuple[tuple[str, ConstantValue], ...] = field(default=(), init=False, repr=False)
@@ -164,8 +167,11 @@ class Scenario(ScenarioSettings):
         return changed.supposing(self.supposed) if self.supposed else changed
 
     def without_expectations(self) -> Scenario:
-        """Return the same run without its test, for code that goes on to change the run."""
-        if not self.expectations:
+        """Return the same run without its test, for code that goes on to change the run.
+
+        Each action then has a line of its own.
+        """
+        if not (self.expectations or self.series):
             return self
         points: dict[str, Any] = {} if self.points is None else {"points": None}
         return self.with_(timeline=self.timeline, **points)
@@ -518,11 +524,10 @@ def _check_relations(draft: Scenario, conf: ConfReader) -> None:
 
 def _read_timeline(draft: Scenario, conf: ConfReader, complaints: ErrorCollector) -> Scenario:
     """Add the actions, the expectations, and the warnings about parts that have no effect."""
-    validator = draft.validator()
-    timeline = conf.read_timeline(validator, draft.ticks, draft.workload)
-    draft = draft._with_timeline(timeline, draft.text)
+    timeline = conf.read_timeline(draft.validator, draft, draft.workload)
+    draft = draft._with_timeline(timeline, draft.text)._with_attributes(series=tuple(conf.series))
     if conf.expectations and not complaints.errors:  # An invalid line may be the one with the key.
-        conf.check_expectations(validator.peers, None if draft.crud_test else draft.timeline)
+        conf.check_expectations(None if draft.crud_test else draft.timeline)
     given = [entry.key for entry in conf.entries if entry.key]
     notes = draft._words.note_all(given)
     if draft.points is not None and not conf.expectations:
@@ -581,11 +586,11 @@ def find_errors(text: str, name: str) -> list[ScenarioError]:
 def conf_words() -> list[ConfWord]:
     """Return the built-in settings and other words of a `.conf`, each with an explanation."""
     from ringscope.simulation.faults.palette import ConfWord, timeline_words
-    from ringscope.simulation.scenario.expectation_words import expectation_words
+    from ringscope.simulation.scenario.expectation_words import expectation_words, series_words
 
     keys = [ConfWord(k.name, "key", f"{k.name}: {k.example}", k.meaning) for k in SETTINGS.values()]
     timeline = [word for word in timeline_words() if word.word not in SETTINGS]
-    return [*keys, *timeline, *expectation_words()]
+    return [*keys, *timeline, *series_words(), *expectation_words()]
 
 
 def load_scenario(path: Path | str) -> Scenario:

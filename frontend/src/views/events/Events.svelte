@@ -15,6 +15,7 @@
   import { findAddedFaults } from "./addedFaults";
   import { chooseLines, feedEvents, eventOfOperation } from "./feed";
   import type { FeedLine } from "./feedLine";
+  import LoadSwitch from "./LoadSwitch.svelte";
   import { feedLines } from "./mergeEvents";
   import OperationField from "./OperationField.svelte";
 
@@ -140,7 +141,10 @@
 </script>
 
 <div class={["stack", { compact }]}>
-  {#if run.has.clients && run.isSimulated && !onlyOperations}<OperationField {run} />{/if}
+  {#if run.has.clients && run.isSimulated && !onlyOperations}
+    <OperationField {run} />
+    <LoadSwitch {run} />
+  {/if}
   {#if !compact && (run.allOperations.length || searchText)}
     <input
       class="small"

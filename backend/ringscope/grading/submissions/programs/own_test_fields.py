@@ -168,6 +168,7 @@ def _list_operation_ticks(scenario: Scenario) -> set[int]:
 
 def _with_successes(scenario: Scenario, ticks: Collection[int]) -> str:
     """Return the text of `scenario`, in which each operation in `ticks` is expected to succeed."""
+    scenario = scenario.without_expectations()  # A series becomes one line for each operation.
     lines = normalize_text(scenario.text).split("\n")
     for action, line in zip(scenario.timeline, scenario.lines, strict=True):
         if isinstance(action, ClientOperation) and action.tick in ticks:
