@@ -60,3 +60,41 @@ def test_sweep_tries_all_values_of_a_setting_including_the_seed(
     found = invoke("sweep", str(small), "--measure=messages", "--jobs=1", *varied)
     rows = [",".join(row[:2]) for row in csv.reader(StringIO(found.stdout))]
     assert rows == ["fanout,seed", "1,7", "1,8", "2,7", "2,8"]
+
+
+@pytest.mark.slow
+def test_vary_fills_a_name_and_set_repeats_a_row(invoke: Invoke, tmp_path: Path) -> None:
+    conf = tmp_path / "lossy.conf"
+    conf.write_text(SMALL + "AT $start DROP $loss\n")
+    varied = ["--vary=LOSS=0,50%", "--vary=FANOUT=2", "--set=start=10", "--seeds=4"]
+    found = invoke("sweep", str(conf), "--measure=messages", "--jobs=1", *varied)
+    rows = list(csv.DictReader(StringIO(found.stdout)))
+    assert [(row["loss"], row["fanout"]) for row in rows] == [("0", "2"), ("0.5", "2")]
+
+    row = ["--set=loss=0.5", "--set=fanout=2", "--set=$start=10", "--seed=4"]
+    exported = invoke("export", str(conf), *row, "--format=conf").stdout
+    by_hand = rs.run(SMALL + "AT 10 DROP 0.5\n", fanout=2, seed=4)
+    assert rs.run(exported).id == by_hand.id
+    assert int(rows[1]["messages"]) == rs.sweep(by_hand, "messages", seeds=[4]).messages[0]
+
+
+@pytest.mark.parametrize(
+    ("words", "message"),
+    [
+        ("run", "lossy.conf, line 5: the name $loss has no value\nAdd --set loss=NUMBER."),
+        ("grade", "--set loss=NUMBER"),
+        ("sweep --measure=messages", "--vary loss="),
+        ("sweep --measure=messages --vary=loss=0,1.5", "line 5: DROP needs"),
+        ("sweep --measure=messages --vary=loss=0 --set=loss=1", "both --set and --vary"),
+        ("run --set=loss=0 --set=lose=1", "its names are $loss"),
+        ("run --set=loss", "--set needs a name and its value"),
+    ],
+)
+def test_commands_refuse_a_missing_or_wrong_value_for_a_name(
+    invoke: Invoke, tmp_path: Path, words: str, message: str
+) -> None:
+    conf = tmp_path / "lossy.conf"
+    conf.write_text(SMALL + "AT 10 DROP $loss\n")
+    result = invoke(*words.split(), str(conf))
+    assert (result.exit_code, result.stdout) == (2, "")
+    assert message in result.stderr

@@ -7,7 +7,7 @@ traceback of an unexpected error.
 import errno
 import os
 import sys
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from contextlib import redirect_stdout
 from io import TextIOWrapper
 from pathlib import Path
@@ -255,8 +255,12 @@ class LazyGroup(click.Group):
             from concurrent.futures import BrokenExecutor
 
             from ringscope.simulation.scenario import ScenarioError
+            from ringscope.simulation.scenario.template import UnfilledError
             from ringscope.support.parallel.map import ReleaseError
 
+            if isinstance(error, UnfilledError):
+                command = self.commands[str(ctx.invoked_subcommand)]
+                error.add_advice(_advise_on_names(command, error.names))
             if isinstance(error, ScenarioError | ReleaseError | BrokenExecutor):
                 raise BadInput(str(error)) from None
             if os.environ.get("RINGSCOPE_TRACEBACK"):
@@ -265,6 +269,17 @@ class LazyGroup(click.Group):
                 f"this is a bug in Ringscope ({type(error).__name__}: {error}); set the "
                 "environment variable RINGSCOPE_TRACEBACK=1 to see where it happened"
             ) from None
+
+
+def _advise_on_names(command: click.Command, names: Sequence[str]) -> str:
+    """Return how a user of `command` can give numbers to the `names` of a scenario."""
+    flags = {flag for parameter in command.params for flag in parameter.opts}
+    options = " ".join(f"--set {name}=NUMBER" for name in names)
+    if "--vary" in flags:
+        return f"Add {options}, or try several numbers, as in --vary {names[0]}=1,2,3."
+    if "--set" in flags:
+        return f"Add {options}. To try several numbers, use ringscope sweep with --vary."
+    return f"Make a copy with numbers: ringscope export FILE {options} --format conf"
 
 
 def _configure_stream(stream: TextIO | None) -> TextIO:

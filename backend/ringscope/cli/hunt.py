@@ -276,8 +276,8 @@ def _report(
         click.echo(msgspec.json.encode(fields))
         return
     click.echo(repr(finding))
-    # The saved file includes the membership and the rules, so the command only needs the node.
-    found = replace(searched.with_source(look_up(path)), membership=None, rules=None)
+    # The saved file includes all settings, so the command only needs the node.
+    found = replace(searched.with_source(look_up(path)), membership=None, rules=None, settings=())
     click.echo(f"Written to {path}. To see this result again, run {found.command('grade')}")
     violated = finding.broken.property
     if any(known.name == violated for known in properties_of(scenario)):

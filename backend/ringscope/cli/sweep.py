@@ -5,13 +5,14 @@ __lazy_modules__ = [
     "ringscope.checking.history.measures",
     "ringscope.notebook.sweep",
     "ringscope.simulation.run_name",
+    "ringscope.simulation.scenario",
     "ringscope.simulation.scenario.settings",
 ]
 
 import csv
 import re
 from codecs import getwriter
-from collections.abc import Mapping
+from collections.abc import Mapping, Sequence
 from functools import partial
 from pathlib import Path
 from typing import Any
@@ -23,7 +24,7 @@ from ringscope.checking.history.measures import Measure
 from ringscope.cli.grade import join_seeds, number_range
 from ringscope.cli.group import BadInput, jobs_option, main, warn_of_ignored_options
 from ringscope.cli.parallel import dask_option, open_executor
-from ringscope.cli.scenarios import announce, load, takes_runs
+from ringscope.cli.scenarios import announce, load, split_assignment, takes_runs
 from ringscope.notebook.sweep import (
     DEFAULT_SEEDS,
     SweepStopped,
@@ -32,8 +33,9 @@ from ringscope.notebook.sweep import (
     sweep_rows,
 )
 from ringscope.simulation.run_name import RunName
-from ringscope.simulation.scenario.settings import OTHER_NAMES, Setting, word_of
-from ringscope.support.intake.values import RANGE_SIGN, UnreadableError, read_choice, read_list
+from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.simulation.scenario.settings import word_of
+from ringscope.support.intake.values import RANGE_SIGN, UnreadableError, read_list
 from ringscope.support.output import check_output
 from ringscope.support.parallel.start import usable_cores
 
@@ -42,6 +44,7 @@ from ringscope.support.parallel.start import usable_cores
 MEASURES = (
     "balance", "detection", "false_alarms", "hops", "messages", "outcomes", "staleness", "traffic",
 )  # fmt: skip
+_VARY_USAGE = "--vary needs a name and its values, as in FANOUT=1,2,3"
 
 
 @main.command()
@@ -60,8 +63,8 @@ MEASURES = (
     metavar="KEY=A,B",
     multiple=True,
     help=(
-        "Try each of these values for a setting or a node's constant, as in FANOUT=1,2,3. You can "
-        "repeat this option."
+        "Try each of these values for a setting, a node's constant or a name such as $loss, as in "
+        "FANOUT=1,2,3 or loss=0.1,0.3. You can repeat this option."
     ),
 )
 @click.option(
@@ -103,20 +106,22 @@ def sweep(
     """
     if out.name != "-":
         check_output(out.name, "csv")
-    [scenario] = load([name])
+    lists = list(map(_parse_vary, varied))
+    first = name.with_numbers({key: words[0] for key, words in lists})
+    [scenario] = load([first])
     jobs = jobs or usable_cores()
     announce([scenario], jobs)
     chosen: list[type[Measure]] = [getattr(known, measure) for measure in measures]
-    values: dict[str, list[str]] = {}
-    for field, choices in (_parse_vary(text, scenario.settings) for text in varied):
-        values.setdefault(field, []).extend(choices)
+    values = _read_values(lists, first)
+    _refuse_if_also_set(values, name, scenario)
     for field in ("node", "membership"):
         if field in values:
             warn_of_ignored_options(f"--vary sets the {field} of each run", field)
     tried = join_seeds(seeds) if seeds else DEFAULT_SEEDS
     share = partial(map_on_demand if dask is None else map_runs, workers=open_executor(jobs, dask))
+    source = first if first.numbers else scenario
     try:
-        _write(out, *sweep_rows(scenario, chosen, tried, values, share, resume))
+        _write(out, *sweep_rows(source, chosen, tried, values, share, resume))
     except SweepStopped as stopped:
         if stopped.rows:
             _write(out, stopped.columns, stopped.rows)
@@ -127,26 +132,54 @@ def _write(out: Any, columns: list[str], rows: list[list[object]]) -> None:
     csv.writer(getwriter("utf-8")(out), lineterminator="\n").writerows([columns, *rows])
 
 
-def _parse_vary(text: str, settings: Mapping[str, Setting]) -> tuple[str, list[str]]:
-    """Parse a `--vary` value such as "FANOUT=1,2,3" into a `Scenario` field and its values."""
-    usage = f"--vary needs a name and its values, as in FANOUT=1,2,3, but you gave {text!r}"
-    name, _, listed = text.replace(":", "=", "=" not in text).partition("=")
+def _parse_vary(text: str) -> tuple[str, list[str]]:
+    """Split a `--vary` value such as "FANOUT=1-3,5" into the key as typed and a word per value."""
+    usage = f"{_VARY_USAGE}, but you gave {text!r}"
+    key, listed = split_assignment(text)
     try:
-        name = read_choice(name, [*settings, *OTHER_NAMES])
         words = read_list(listed)
     except UnreadableError as error:
-        raise BadInput(
-            f"{usage}; {error.advice or 'the keys are ' + ', '.join(settings)}"
-        ) from None
-    if not all(words):
+        raise BadInput(f"{usage}; {error.advice}") from None
+    if not key or not all(words):
         raise BadInput(usage)
-    setting = settings[OTHER_NAMES.get(name, name)]
     values = list[str]()
     for word in words:
         if re.fullmatch(rf"\d+ ?{RANGE_SIGN} ?\d+", word):
             values += map(str, number_range(word, "--vary"))
-        elif re.fullmatch(r"[0-9.e-]+", word):
+        else:
             values.append(word)
-        else:  # Normalize the spelling, so that the table shows the parsed value.
-            values.append(word_of(setting.read(word)))
-    return setting.field, values
+    return key, values
+
+
+def _read_values(lists: Sequence[tuple[str, list[str]]], name: RunName) -> dict[str, list[str]]:
+    """Return the values of the `lists` of `--vary` by the keywords of `rs.sweep`."""
+    values: dict[str, list[str]] = {}
+    for key, words in lists:
+        if name.has_name(key):
+            values.setdefault(key.lower(), []).extend(words)
+            continue
+        try:
+            setting = name.get_setting(key, name.scenario)
+        except ScenarioError as error:
+            raise BadInput(f"{_VARY_USAGE}, but {error}") from None
+        if name.has_name(setting.field):
+            raise BadInput(
+                f"{setting.name} and ${setting.field} would both have the column {setting.field}; "
+                f"write --vary {setting.field}=… for the name, or rename it in the scenario"
+            )
+        for word in words:
+            is_number = re.fullmatch(r"[0-9.e-]+", word)
+            # Normalize the spelling, so that the table shows the parsed value.
+            value = word if is_number else word_of(setting.read(word))
+            values.setdefault(setting.field, []).append(value)
+    return values
+
+
+def _refuse_if_also_set(values: Mapping[str, object], name: RunName, scenario: Scenario) -> None:
+    fixed = [key for key, _ in name.numbers]
+    fixed += [name.get_setting(key, scenario).field for key, _ in name.settings]
+    for keyword in fixed:
+        if keyword == "seed":
+            raise BadInput("each run of a sweep has its own seed; use --seeds instead of --set")
+        if keyword in values:
+            raise BadInput(f"both --set and --vary give a value for {keyword}; remove one of them")

@@ -1,12 +1,16 @@
 """Turn the arguments of `rs.load` into a `Scenario`, with errors that point at those arguments."""
 
-__lazy_modules__ = ["ringscope.peers.python.loading.code", "ringscope.peers.python.node"]
+__lazy_modules__ = [
+    "ringscope.peers.python.loading.code",
+    "ringscope.peers.python.node",
+    "ringscope.simulation.scenario.template",
+]
 
 import logging
 import re
 from collections.abc import Callable, Mapping
 from os import PathLike
-from typing import Any
+from typing import Any, NamedTuple
 
 from ringscope.notebook.errors import check_types, wrong_type
 from ringscope.peers.python.loading.code import NodeCode
@@ -15,6 +19,12 @@ from ringscope.simulation.run_name import ConfText, RunName
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.scenario.conf_syntax import normalize_text, with_final_newline
 from ringscope.simulation.scenario.framework_limits import check_scenario
+from ringscope.simulation.scenario.template import (
+    UnfilledError,
+    mention_numbers,
+    read_template,
+    read_value,
+)
 from ringscope.support.testcases import Named
 from ringscope.support.tracebacks import brief
 
@@ -29,16 +39,76 @@ _Source = Scenario | PathLike[str] | str | type
 _OTHER_LINE = re.compile(r"(?<=\()line (\d+)(?=\))|(?<=already given on )line (\d+)")
 
 
+class Loaded(NamedTuple):
+    """A scenario that was loaded from a source, with a timeline and keyword arguments.
+
+    Attributes:
+        notes: The warnings of the parser that the source does not already have.
+        numbers: The values of those keywords that have filled a name such as `$loss`.
+    """
+
+    scenario: Scenario
+    notes: tuple[str, ...]
+    numbers: Mapping[str, int | float]
+
+
 def load_with_notes(
-    source: _Source, timeline: str, values: Mapping[str, object]
-) -> tuple[Scenario, tuple[str, ...]]:
-    """Return the scenario, and those warnings of the parser that `source` does not already have."""
+    source: _Source | RunName, timeline: str, values: Mapping[str, object]
+) -> Loaded:
+    """Load `source`. Each of the `values` fills a name, or else changes a setting."""
+    if isinstance(source, RunName):
+        return _load_named(source, timeline, values)
     _check_source("scenario", source, "a name, a path, a text, a Scenario, a Run or a node class")
     if node := values.get("node"):
         _check_source("node", node, "a subclass of rs.Node, a name or a path")
     if timeline:
         check_types(str, 'one text with lines such as "AT 150 FAIL 3"', timeline=timeline)
     name, settings = _parse_name(source, values)
+    numbers = _take_numbers(settings, name, timeline or "")
+    try:
+        scenario, notes = _load(source, name.with_numbers(numbers), timeline, settings, numbers)
+    except ScenarioError as error:
+        if isinstance(error, UnfilledError):
+            keywords = ", ".join(f"{unfilled}=…" for unfilled in error.names)
+            error.add_advice(
+                f"Pass numbers as in rs.load(scenario, {keywords}). rs.run and rs.serve take the "
+                "same keywords, and rs.sweep also takes lists."
+            )
+        raise
+    known_notes = source.notes if isinstance(source, Scenario) else ()
+    return Loaded(scenario, tuple(note for note in notes if note not in known_notes), numbers)
+
+
+def _load_named(name: RunName, timeline: str, values: Mapping[str, object]) -> Loaded:
+    """Load a run that the shell has named. Its own node and settings apply before `values`."""
+    settings = dict(values)
+    numbers = _take_numbers(settings, name, "")
+    filled = name.with_numbers(numbers)
+    filled.check_keeps_names(list(settings))
+    scenario, notes, _ = load_with_notes(filled.scenario, timeline, settings)
+    return Loaded(scenario, (*filled.scenario.notes, *notes), numbers)
+
+
+def _take_numbers(values: dict[str, Any], name: RunName, timeline: str) -> dict[str, int | float]:
+    """Remove the `values` for the names of the scenario or of the `timeline`, and return them."""
+    numbers: dict[str, int | float] = {}
+    for keyword in list(values):
+        if name.has_name(keyword, timeline):
+            if keyword.lower() in map(str.lower, numbers):
+                raise ScenarioError(f"${keyword.lower()} has two values; pass only one keyword")
+            numbers[keyword] = read_value(keyword, values.pop(keyword))
+    return numbers
+
+
+def _load(
+    source: _Source,
+    name: RunName,
+    timeline: str,
+    settings: Mapping[str, Any],
+    numbers: Mapping[str, int | float],
+) -> tuple[Scenario, list[str]]:
+    """Return the scenario of `name` with `settings` and the filled `timeline`, and its warnings."""
+    name.check_keeps_names(list(settings))
     # Errors in the user's own file or text keep their lines.
     original = source if isinstance(source, Scenario) else name.scenario
     try:
@@ -48,14 +118,30 @@ def load_with_notes(
     except ScenarioError as error:
         AddedLines(original).relocate_setting_error(error)
         raise
+    except TypeError as error:  # A keyword is unknown, and may be a misspelled name.
+        if numbers:
+            names = ", ".join(f"${keyword.lower()}" for keyword in numbers)
+            error.args = (f"{error}; the names in this scenario are {names}",)
+        raise
     last_notes = scenario.notes
     if timeline:
-        scenario, last_notes = with_lines(scenario, timeline, "timeline, line")
+        scenario, last_notes = _with_timeline(scenario, timeline, numbers)
     # Only the first parse has notes about spelling, because it normalizes the text.
     spelling_notes = [note for note in original.notes if note not in original.idle_words]
-    notes = dict.fromkeys([*spelling_notes, *last_notes])
-    known_notes = source.notes if isinstance(source, Scenario) else ()
-    return scenario, tuple(note for note in notes if note not in known_notes)
+    return scenario, list(dict.fromkeys([*spelling_notes, *last_notes]))
+
+
+def _with_timeline(
+    scenario: Scenario, timeline: str, numbers: Mapping[str, int | float]
+) -> tuple[Scenario, tuple[str, ...]]:
+    by_name = {keyword.lower(): number for keyword, number in numbers.items()}
+    if by_name:
+        timeline = read_template(timeline).fill(by_name)
+    try:
+        return with_lines(scenario, timeline, "timeline, line")
+    except ScenarioError as error:
+        mention_numbers(error, by_name)
+        raise
 
 
 def _parse_name(source: _Source, values: Mapping[str, object]) -> tuple[RunName, dict[str, Any]]:

@@ -74,7 +74,7 @@ from ringscope.grading.submissions.current_grade import causes_of_check
 from ringscope.notebook.damaged_keys import find_damage
 from ringscope.notebook.errors import briefly, check_types
 from ringscope.notebook.iframe import iframe_html
-from ringscope.notebook.loading import load_with_notes, with_lines
+from ringscope.notebook.loading import Loaded, load_with_notes, with_lines
 from ringscope.notebook.memory_warning import warn_of_uninitialised_memory
 from ringscope.notebook.question import Question
 from ringscope.notebook.ring_svg import SvgPicture, ring
@@ -87,6 +87,7 @@ from ringscope.simulation.determinism import check_after_run, check_determinism
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.observed_run import deferred_gc
 from ringscope.simulation.rerun import Rerun
+from ringscope.simulation.run_name import RunName
 from ringscope.simulation.scenario import Scenario, ScenarioError
 from ringscope.simulation.scenario.scenario import check_is_scenario
 from ringscope.simulation.snapshot import KeyView, PeerView, Snapshot
@@ -114,16 +115,18 @@ def load(scenario: ScenarioSource, timeline: str = "", **values: object) -> Scen
         timeline: `AT` lines to add, such as `"AT 150 FAIL 3"`.
         **values: Settings to change, with their names in lower case, as in
             `seed=7, peers=20, fanout=1`. None resets a setting to its default. `node=` runs your
-            own code: a subclass of `Node`, a `.py` file or a C++ folder.
+            own code: a subclass of `Node`, a `.py` file or a C++ folder. A name such as `$loss` in
+            the scenario or the timeline gets its number in the same way, as in `loss=0.1`.
 
     Raises:
         ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic
             or shares state. Under rules before 8, such a node only causes a warning.
-        TypeError: If a keyword is neither the name of a setting nor `name`, or if an argument has
-            the wrong type.
+        TypeError: If a keyword is not a setting, a name in the scenario or `name`, or if an
+            argument has the wrong type.
     """
     with briefly(KeyboardInterrupt):
-        return _checked(*load_quietly(scenario, timeline, values))
+        loaded = load_quietly(scenario, timeline, values)
+        return _checked(loaded.scenario, loaded.notes)
 
 
 def _checked(loaded: Scenario, notes: tuple[str, ...]) -> Scenario:
@@ -133,8 +136,8 @@ def _checked(loaded: Scenario, notes: tuple[str, ...]) -> Scenario:
 
 
 def load_quietly(
-    scenario: ScenarioSource, timeline: str, values: Mapping[str, object]
-) -> tuple[Scenario, tuple[str, ...]]:
+    scenario: ScenarioSource | RunName, timeline: str, values: Mapping[str, object]
+) -> Loaded:
     """Load a scenario like `load`, and return it with the parser's warnings, which are not logged.
 
     The determinism check is skipped. If `scenario` is already a `Scenario`, only new warnings are
@@ -155,10 +158,11 @@ def run(scenario: ScenarioSource, timeline: str = "", **values: object) -> Run:
         timeline: `AT` lines to add, such as `"AT 150 FAIL 3"`.
         **values: Settings to change, as in `seed=7, peers=20`. None resets a setting to its
             default. `node=` runs your own code: a subclass of `Node`, a `.py` file or a C++ folder.
+            `loss=0.1` fills the name `$loss`.
 
     Raises:
         ScenarioError: If the scenario or a value is invalid, or if the node is not deterministic.
-        TypeError: If a keyword is not the name of a setting.
+        TypeError: If a keyword is neither a setting nor a name in the scenario.
     """
     _warn_once_if_numba_fails()
     return Run(load(scenario, timeline, **values))

@@ -27,6 +27,7 @@ from ringscope.analysis.runs.sweep import (
 from ringscope.checking.history.measures import Measure, Numbers
 from ringscope.notebook.errors import briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint
+from ringscope.notebook.loading import Loaded
 from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.resuming import RecordedMeasuring, ResumeFile
 from ringscope.notebook.run import ScenarioSource, load_quietly
@@ -34,6 +35,7 @@ from ringscope.notebook.tables import table
 from ringscope.peers.python.loading.code import in_place_of_loaded
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.run_name import RunName
 from ringscope.simulation.scenario import Scenario, ScenarioError
 from ringscope.simulation.scenario.framework_limits import check_scenario
 from ringscope.simulation.scenario.rules import OLDEST_RULES
@@ -86,17 +88,17 @@ def sweep(
         resume: A file that stores the results of each finished run, so that an interrupted sweep
             can continue. A run is repeated if its code has changed, or a file, an environment
             variable or a package that this code uses. None stores nothing.
-        **values: Settings, as for `load`. For a list or array, as in `fanout=[1, 2, 3]`, each value
-            is tried. `node=` runs your own code.
+        **values: Settings and numbers for names such as `$loss`, as for `load`. For a list or
+            array, as in `fanout=[1, 2, 3]`, each value is tried. `node=` runs your own code.
 
     Returns:
-        A table with one row per run. Its columns are the settings that were given as lists, then
+        A table with one row per run. Its columns are the keywords that were given as lists, then
         `seed`, then the numbers from the measures.
 
     Raises:
         ScenarioError: If a combination, a seed or a measure's name is invalid. This is checked
             before anything runs. With `resume`, also if an input has changed during the sweep.
-        TypeError: If no measure is given, or if a keyword is not the name of a setting.
+        TypeError: If no measure is given, or if a keyword is neither a setting nor a name.
         KeyboardInterrupt: After Ctrl-C. Its `table` attribute has the rows of the finished runs.
     """
     if not measures:
@@ -189,7 +191,7 @@ def _warn_of_unusual_seeds(seeds: Sequence[int]) -> None:
 
 
 def sweep_rows(
-    scenario: ScenarioSource,
+    scenario: ScenarioSource | RunName,
     measures: Sequence[type[Measure]],
     seeds: Iterable[int] | str,
     values: Mapping[str, object],
@@ -215,6 +217,7 @@ def sweep_rows(
     try:
         with closing(measured):
             for run, numbers in measured:
+                plan.check_columns(numbers)
                 results[run] = numbers
     except KeyboardInterrupt:
         raise SweepStopped(*plan.tabulate(results)) from None
@@ -259,7 +262,7 @@ class _Plan:
 
     def __init__(
         self,
-        scenario: ScenarioSource,
+        scenario: ScenarioSource | RunName,
         seeds: Iterable[int] | str,
         values: Mapping[str, object],
         measuring: RecordedMeasuring | None,
@@ -268,34 +271,49 @@ class _Plan:
         settings = dict(values)
         seeds = _choose_seeds(seeds, settings.pop("seed", None))
         self._varied = _find_varied(settings)
-        self._logged_notes = set(scenario.notes) if isinstance(scenario, Scenario) else set()
+        known = scenario.scenario if isinstance(scenario, RunName) else scenario
+        self._logged_notes = set(known.notes) if isinstance(known, Scenario) else set()
+        self._varied_names: set[str] = set()
         self.runs: list[RunInputs] = []
         self._parameters: list[dict[str, object]] = []  # The first cells of each run's row.
         labels = _labels([node for node in self._varied.get("node", ()) if isinstance(node, type)])
         numbers = read_seeds(seeds)
         for tried in combinations(self._varied):
-            loaded = self._load(scenario, settings | tried)
+            loaded, _, filled = self._load(scenario, settings | tried)
+            for name in tried.keys() & filled.keys():
+                tried[name] = filled[name]  # The table shows "10%" as 0.1.
+                self._varied_names.add(name)
             node = tried.get("node")
             if isinstance(node, type):
                 tried["node"] = labels[node]
             self.runs += [RunInputs.of(loaded, seed) for seed in numbers]
             self._parameters += [tried | {"seed": seed} for seed in numbers]
 
-    def _load(self, scenario: ScenarioSource, settings: dict[str, Any]) -> Scenario:
+    def _load(self, scenario: ScenarioSource | RunName, settings: dict[str, Any]) -> Loaded:
         timeline = settings.pop("timeline", "")
-        loaded, parser_notes = load_quietly(scenario, timeline, settings)
+        loaded, parser_notes, numbers = load_quietly(scenario, timeline, settings)
         if self._measuring and loaded.code:
             copy = self._measuring.renew(loaded.code)
             if copy.scenario != loaded.code.scenario:  # It comes from a file that has changed.
                 with in_place_of_loaded(copy):
-                    loaded, parser_notes = load_quietly(scenario, timeline, settings)
+                    loaded, parser_notes, numbers = load_quietly(scenario, timeline, settings)
         check_scenario(loaded)  # A saved run is not exempt, because a table has no room for this.
-        notes = dict.fromkeys([*parser_notes, *note_varied(loaded, self._varied)])
+        fields = self._varied.keys() - numbers.keys()
+        notes = dict.fromkeys([*parser_notes, *note_varied(loaded, fields)])
         new_notes = tuple(note for note in notes if note not in self._logged_notes)
         NotedText(loaded.text, new_notes).log_notes(loaded.name)
         self._logged_notes.update(new_notes)
         check_determinism(loaded)
-        return loaded
+        return Loaded(loaded, new_notes, numbers)
+
+    def check_columns(self, measured: Numbers) -> None:
+        """Raise `ScenarioError` if a varied name is also a column that a measure has returned."""
+        if shared := self._varied_names.intersection(measured):
+            name = min(shared)
+            raise ScenarioError(
+                f"the name ${name} and a measure would both have the column {name}; rename "
+                f"${name} in the scenario, for example to $my_{name}"
+            )
 
     def tabulate(self, results: Mapping[str, Numbers]) -> tuple[list[str], list[list[object]]]:
         """Return the column names, and a row for each run whose id is in `results`."""

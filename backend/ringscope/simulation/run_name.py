@@ -1,11 +1,13 @@
 """Turn the way in which a user specifies a run into its `RunInputs`.
 
-A user names a scenario, and may override the peers' code, the membership protocol, the seed and the
-rules. The command line, the server and the library all use `RunName` for this. It also builds the
-shell command that reproduces the run.
+A user names a scenario, gives numbers for its names, and may override the peers' code and settings.
+The command line, the server and the library all use `RunName` for this. It also builds the shell
+command that reproduces the run.
 """
 
-from collections.abc import Sequence
+__lazy_modules__ = ["ringscope.simulation.scenario.template"]
+
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, replace
 from functools import cached_property
 from os import PathLike
@@ -15,9 +17,16 @@ from typing import TYPE_CHECKING, Any, NamedTuple, cast
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.scenario.framework_limits import check_unless_saved, fit_shipped
-from ringscope.simulation.scenario.recorded import load_run
+from ringscope.simulation.scenario.recorded import RunText, parse_run, read_run
 from ringscope.simulation.scenario.rules import NEWEST_RULES
-from ringscope.simulation.scenario.settings import SETTINGS
+from ringscope.simulation.scenario.settings import OTHER_NAMES, SETTINGS, Setting
+from ringscope.simulation.scenario.template import (
+    Template,
+    mention_numbers,
+    read_template,
+    read_value,
+)
+from ringscope.support.intake.values import UnreadableError, read_choice, shown
 from ringscope.support.testcases import (
     BUILT_IN,
     NODES_DIR,
@@ -41,6 +50,8 @@ class ConfText(NamedTuple):
 type Code = Named | NodeCode | type
 #: Where a scenario comes from. If it is a node's code, that node's own scenario is used.
 type Source = Code | ConfText | Scenario
+#: Pairs of a name of a scenario, in lower case and without `$`, and its value.
+type NamedNumbers = tuple[tuple[str, int | float], ...]
 
 
 @dataclass(frozen=True)
@@ -54,6 +65,8 @@ class RunName:
         source: A file, a `.conf` text, a parsed scenario, or a node whose own scenario is used.
         node: The code that the peers run.
         is_built_in: Whether the peers run the built-in store, even if the scenario names a node.
+        numbers: The values for the names in the text of `source`. See `with_numbers`.
+        settings: Pairs of any other setting and its new value, both as the user has typed them.
     """
 
     source: Source
@@ -62,6 +75,8 @@ class RunName:
     seed: int | None = None
     rules: int | None = None
     is_built_in: bool = False
+    numbers: NamedNumbers = ()
+    settings: tuple[tuple[str, str], ...] = ()
 
     @classmethod
     def parse(
@@ -99,13 +114,11 @@ class RunName:
             scenario = with_built_in_store(scenario)
         for key, value in ("MEMBERSHIP", self.membership), ("RULES", self.rules):
             if value is not None:
-                setting = SETTINGS[key]
-                try:  # Parse the value first, so that it cannot smuggle extra lines into the text.
-                    values: dict[str, Any] = {setting.field: setting.read(str(value))}
-                    scenario = scenario.with_(**values)
-                # The line number would not match any file of the user's.
-                except ScenarioError as error:
-                    raise ScenarioError(error.reason) from None
+                scenario = _with_settings(scenario, {SETTINGS[key]: str(value)})
+        if self.settings:
+            changes = {self.get_setting(key, scenario): word for key, word in self.settings}
+            self.check_keeps_names([setting.field for setting in changes])
+            scenario = _with_settings(scenario, changes)
         scenario.check_code()
         return scenario
 
@@ -123,10 +136,13 @@ class RunName:
     def _with_node(self) -> Scenario:
         source = self.source
         is_by_name = _is_example_name(self.node)
+        if self.numbers:
+            return self._fill(is_by_name=is_by_name)
         if isinstance(source, Named):
             if _is_example_name(source) and not self.node:
                 return self._scenario_of_example()
-            return load_run(source.path, self._code if self.node else None, is_by_name=is_by_name)
+            run = read_run(source.path) if self.is_node else self._text
+            return parse_run(run, self._code if self.node else None, is_by_name=is_by_name)
         from ringscope.simulation.scenario.with_node import (
             node_code,
             parse_with_node,
@@ -160,6 +176,109 @@ class RunName:
             code = find_node(versions.since(rules)[0])
         return scenario_of(code)._with_versions(versions, chooses=False)
 
+    # --- names such as $loss --------------------------------------------------------------------
+
+    @cached_property
+    def _text(self) -> RunText:
+        """The text of `source`. It is read only once, because the file may be a pipe."""
+        source = self.source
+        if isinstance(source, ConfText | Scenario):
+            return RunText(source.name, source.text, f"{source.name}.conf")
+        if isinstance(source, Named) and not self.is_node:
+            return read_run(source.path)
+        from ringscope.simulation.scenario.with_node import node_code, text_of
+
+        return RunText(*text_of(node_code(source) if self.node else self._code))
+
+    @property
+    def _template(self) -> "Template | None":
+        """The text of `source` with its names, or None without any `$`. A `Scenario` has none."""
+        if isinstance(self.source, Scenario) or "$" not in self._text.text:
+            return None
+        return read_template(self._text.text)
+
+    def has_name(self, keyword: str, timeline: str = "") -> bool:
+        """Return whether a value for `keyword` fills a name, here or in the lines of `timeline`.
+
+        A name that needs a number hides a setting with the same keyword. A key or a value such as
+        `$peers` does not, because it is valid as it is.
+        """
+        name = keyword.lower()
+        own = self._template
+        added = read_template(timeline) if "$" in timeline else None
+        if not any(template and name in template.fillable for template in (own, added)):
+            return False
+        if added and name in added.names:
+            return True
+        unfilled = self._unfilled
+        if unfilled is None and own and name in own.names:
+            return True
+        settings = unfilled.settings if unfilled else SETTINGS
+        is_field = any(name == setting.field for setting in settings.values())
+        return not (is_field or name.upper() in settings or name.upper() in OTHER_NAMES)
+
+    @cached_property
+    def _unfilled(self) -> Scenario | None:
+        """The scenario if it is valid without any numbers, or else None."""
+        try:
+            return self._replace(numbers=(), settings=()).scenario
+        except ScenarioError:
+            return None
+
+    def with_numbers(self, values: Mapping[str, object]) -> "RunName":
+        """Return a copy in which those `values` that `has_name` accepts fill their names.
+
+        Raises `ScenarioError` if such a value is not a number.
+        """
+        numbers = {
+            keyword.lower(): read_value(keyword, value)
+            for keyword, value in values.items()
+            if self.has_name(keyword)
+        }
+        if not numbers:
+            return self
+        return self._replace(numbers=tuple((dict(self.numbers) | numbers).items()))
+
+    def with_settings(self, words: Mapping[str, str]) -> "RunName":
+        """Return a copy whose `settings` are `words`."""
+        return self._replace(settings=tuple(words.items()))
+
+    def check_keeps_names(self, fields: Sequence[str]) -> None:
+        """Raise `ScenarioError` if new values for `fields` would replace one of the `numbers`."""
+        if self.numbers and (template := self._template):
+            template.check_not_replaced(fields)
+
+    def get_setting(self, key: str, scenario: Scenario) -> Setting:
+        """Return the setting of `scenario` that the typed `key` means, or raise `ScenarioError`."""
+        names = [f"${name}" for name, _ in self.numbers]
+        try:
+            key = read_choice(key, [*scenario.settings, *OTHER_NAMES])
+        except UnreadableError as error:
+            advice = error.advice or f"the keys are {', '.join(scenario.settings)}"
+            if names:
+                advice = f"its names are {', '.join(names)}; {advice}"
+            raise ScenarioError(
+                f"{scenario.name} has no setting or name {shown(key)}; {advice}"
+            ) from None
+        return scenario.settings[OTHER_NAMES.get(key, key)]
+
+    def _fill(self, *, is_by_name: bool) -> Scenario:
+        numbers = dict(self.numbers)
+        code = self._code if self.node or self.is_node else None
+        filled = self._text._replace(text=read_template(self._text.text).fill(numbers))
+        try:
+            return parse_run(filled, code, is_by_name=is_by_name)
+        except ScenarioError as error:
+            mention_numbers(error, numbers)
+            raise
+
+    def _replace(self, **fields: Any) -> "RunName":
+        """Return a copy with other `numbers` or `settings`, which reads no file again."""
+        other = replace(self, **fields)
+        for cached in vars(self).keys() & {"_text", "_code", "_unfilled"}:
+            vars(other)[cached] = vars(self)[cached]
+        return other
+
     # --- other runs of the same peers -----------------------------------------------------------
 
     @property
@@ -169,10 +288,10 @@ class RunName:
             return is_node_file(self.source.path)
         return not isinstance(self.source, ConfText | Scenario)
 
-    def with_source(self, source: Source) -> "RunName":
-        """Return a `RunName` for another scenario, with the same code and the same overrides."""
+    def with_source(self, source: Source, numbers: NamedNumbers = ()) -> "RunName":
+        """Return a `RunName` for another scenario and its `numbers`, with the same overrides."""
         source_code = cast(Code, self.source) if self.is_node else None
-        other = replace(self, source=source, node=self.node or source_code)
+        other = replace(self, source=source, node=self.node or source_code, numbers=numbers)
         # Reuse the loaded code, because the file may have changed since it was read.
         if isinstance(other.node, Named):
             vars(other)["_code"] = self.scenario.code
@@ -190,7 +309,8 @@ class RunName:
     def words(self, *others: "RunName") -> list[str]:
         """Return the command-line arguments that specify this run, such as `a.conf --seed 3`.
 
-        The scenario files of `others` are listed after this run's file. Their options are ignored.
+        The scenario files of `others` are listed after this run's file. Of their options, only
+        the `numbers` are included.
         """
         options = {
             "--node": BUILT_IN if self.is_built_in else self.node and _word(self.node),
@@ -202,6 +322,9 @@ class RunName:
         for option, value in options.items():
             if value is not None:
                 words += [option, str(value)]
+        numbers = [pair for name in (self, *others) for pair in name.numbers]
+        for key, given in dict([*numbers, *self.settings]).items():
+            words += ["--set", f"{key}={given}"]
         return words
 
     def command(self, verb: str, *more: str, others: Sequence["RunName"] = ()) -> str:
@@ -213,6 +336,15 @@ class RunName:
         from ringscope.support.system.shell import command_line
 
         return command_line(["ringscope", verb, *self.words(*others), *more])
+
+
+def _with_settings(scenario: Scenario, words: Mapping[Setting, str]) -> Scenario:
+    try:  # Parse the values first, so that they cannot smuggle extra lines into the text.
+        values: dict[str, Any] = {key.field: key.read(word) for key, word in words.items()}
+        return scenario.with_(**values)
+    # The line number would not match any file of the user's.
+    except ScenarioError as error:
+        raise ScenarioError(error.reason) from None
 
 
 def with_built_in_store(scenario: Scenario) -> Scenario:

@@ -359,7 +359,7 @@ def list_runs_to_grade(names: Sequence[RunName]) -> list[RunName]:
         if not solutions:
             runs += runs_to_grade(name)
         for solution in solutions:
-            run = names_by_scenario[solution].with_source(name.source)
+            run = names_by_scenario[solution].with_source(name.source, name.numbers)
             if not _is_test_of(run.scenario, solution):
                 runs.append(run)
     return runs

@@ -3,7 +3,7 @@
 Start reading with `scenario`, which has `Scenario`, `load_scenario` and `parse_scenario`. A text is
 first normalised by `spelling` and then split into entries by `conf_syntax`. `settings` lists the
 settings, `capabilities` describes what each kind of peer supports, and `rules` numbers the versions
-of the simulation's behaviour.
+of the simulation's behaviour. Before all that, `template` fills names such as `$loss`.
 """
 
 from ringscope.actions.line_parser import ScenarioError

@@ -7,7 +7,7 @@ are restored too, unless the simulation rejected them. Omitting those changes on
 import re
 from collections.abc import Iterable
 from pathlib import Path
-from typing import TYPE_CHECKING
+from typing import TYPE_CHECKING, NamedTuple
 
 from ringscope.actions.line_parser import ScenarioError
 from ringscope.simulation.scenario.rules import NEWEST_RULES, rules_of
@@ -62,6 +62,20 @@ def recorded_run(lines: Iterable[str]) -> tuple[str, str]:
     return name, as_stored(conf)
 
 
+class RunText(NamedTuple):
+    """The `.conf` text of a run, before it is parsed.
+
+    Attributes:
+        source: The file name to show in errors.
+        kind: What the file looks like, such as "log", or None.
+    """
+
+    name: str
+    text: str
+    source: str
+    kind: str | None = None
+
+
 def load_run(
     path: Path | str, node: "NodeSource | NodeCode | None" = None, *, is_by_name: bool = False
 ) -> Scenario:
@@ -71,7 +85,11 @@ def load_run(
     `ScenarioError` if the file cannot be read or is invalid. For `is_by_name`, see
     `parse_with_node`.
     """
-    path = Path(path)
+    return parse_run(read_run(Path(path)), node, is_by_name=is_by_name)
+
+
+def read_run(path: Path) -> RunText:
+    """Read the file for `load_run`, without parsing a `.conf`."""
     is_node = is_node_file(path)
     # This does not consume the input if `path` is a pipe.
     kind = None if is_node else kind_of(head_of(DiskFile(path), KIND_BYTES))
@@ -95,6 +113,14 @@ def load_run(
             f"{source}: this is a TOML file, not a scenario; if it lists tests, use "
             f"`ringscope grade-program DIR --tests {source}`"
         )
+    return RunText(name, conf, source, kind)
+
+
+def parse_run(
+    run: RunText, node: "NodeSource | NodeCode | None" = None, *, is_by_name: bool = False
+) -> Scenario:
+    """Parse the result of `read_run`. The other arguments are those of `load_run`."""
+    name, conf, source, kind = run
     if node is not None:
         from ringscope.simulation.scenario.with_node import node_code, parse_with_node
 
@@ -102,7 +128,7 @@ def load_run(
     try:
         return parse_scenario(conf, name, source)
     except ScenarioError:
-        if kind not in _OTHER_COMMANDS:
+        if kind is None or kind not in _OTHER_COMMANDS:
             raise
         advice = f"use `ringscope {_OTHER_COMMANDS[kind]}`"
         raise ScenarioError(

@@ -416,6 +416,12 @@ def _parse(
             return switched, []
     if complaints.errors and (message := describe_if_code(text)):
         return draft, [ScenarioError(message).with_location(source)]
+    if complaints.errors and "$" in text:
+        from ringscope.simulation.scenario.template import read_template
+
+        # The other errors may only be a result of the missing numbers.
+        if unfilled := read_template(text).list_errors(source):
+            return draft, unfilled
     # Errors without a line come last.
     return draft, sorted(complaints.errors, key=lambda error: error.line or MAX_FILE)
 

@@ -62,8 +62,14 @@ def node_code(node: NodeSource | Named | NodeCode) -> NodeCode:
 
 def scenario_of(code: NodeCode) -> Scenario:
     """Return the node's own `SCENARIO`, or `default_scenario` if it has none."""
+    name, text, source = text_of(code)
+    return parse_with_node(text, name, source, code)
+
+
+def text_of(code: NodeCode) -> tuple[str, str, str]:
+    """Return the name and the text of the node's scenario, and its source for errors."""
     text = dedent(code.scenario).strip() + "\n" if code.scenario else _default_text(code)
-    return parse_with_node(text, code.name, f"SCENARIO of {code.name}", code)
+    return code.name, text, f"SCENARIO of {code.name}"
 
 
 def default_scenario(code: NodeCode) -> Scenario:
