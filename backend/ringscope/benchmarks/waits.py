@@ -46,6 +46,7 @@ for _ in range(1_000):
 WAITS = {
     "run": Wait("run read", "run read"),
     "grade": Wait("grade", "grade --jobs 1"),
+    "grade.read": Wait("grade read", "grade read"),
     "grade.node": Wait("grade a node", "grade gossip --jobs 1"),
     "why": Wait("explain 32 failed operations", "why lossy-writes --failed"),
     "finding": Wait("hunt until a finding is shrunk", "hunt store --jobs 2", exit_code=1),

@@ -1,0 +1,37 @@
+"""Measure whether the time for injected actions grows in proportion to their number."""
+
+from functools import partial
+
+from ringscope.benchmarks.browser import ask, serving, start_run
+from ringscope.benchmarks.measure import Bench, in_turns
+
+_FEW_ACTIONS = 100
+#: This is the most that a server allows in one run.
+_MANY_ACTIONS = 1_000
+
+
+def injection(bench: Bench) -> None:
+    """Post 100 and 1,000 creates to paused runs of a real server, one request for each."""
+    counts = _FEW_ACTIONS, _MANY_ACTIONS
+    with serving(bench.folder("injection")) as address:
+        sides = [partial(_time_actions, bench, address, count) for count in counts]
+        _time_actions(bench, address, 1)  # The first action makes the server import modules.
+        few, many = in_turns(sides, bench.scale.waits)
+    for count, seconds in zip(counts, (few, many), strict=True):
+        bench.add(f"injection.{count}", "s", seconds, f"{count:,} requests with one action each")
+    ratios = [
+        (long / _MANY_ACTIONS) / (short / _FEW_ACTIONS)
+        for short, long in zip(few, many, strict=True)
+    ]
+    note = "time for each of 1,000 actions, relative to each of 100; 1 is in proportion"
+    bench.add("injection.growth", "times", ratios, note)
+
+
+def _time_actions(bench: Bench, address: str, count: int) -> float:
+    run = start_run(address, 10, 700, tick=50, paused=True)
+
+    def post_all() -> None:
+        for number in range(count):
+            ask(f"{address}/api/runs/{run}/actions", {"line": f"CREATE k{number} v"})
+
+    return bench.time(post_all)
