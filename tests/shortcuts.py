@@ -25,9 +25,9 @@ def check_seed(scenario, seed):
 
 def parse_injected(line, tick, scenario, done=()):
     """Parse one action that a user adds to a run at `tick`, after the actions in `done`."""
-    from ringscope.simulation.scenario.run_id import parse_all_injected
+    from ringscope.simulation.scenario.injection import InjectionParser
 
-    [action] = parse_all_injected([line], tick, scenario, done)
+    [action] = InjectionParser(scenario, done).parse([line], tick)
     return action
 
 

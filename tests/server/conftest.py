@@ -87,8 +87,8 @@ class RecordingListener:
     def on_change(self, session: Session) -> None:
         self.states.append(session.state)
 
-    def on_action(self, session: Session, number: int, line: str) -> None:
-        self.lines.append((number, line))
+    def on_actions(self, session: Session, number: int, actions) -> None:
+        self.lines += enumerate(map(str, actions), start=number)
 
     def on_undo(self, session: Session, number: int) -> None:
         assert self.lines.pop()[0] == number

@@ -11,7 +11,7 @@ from ringscope.simulation.faults.registry import VERBS
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import MAX_FILE, Scenario, ScenarioError
 from ringscope.simulation.scenario.framework_limits import check_added
-from ringscope.simulation.scenario.run_id import parse_all_injected
+from ringscope.simulation.scenario.injection import InjectionParser
 from ringscope.simulation.scenario.series_edits import NeedsBranchError
 from ringscope.support.intake.values import RANGE_SIGN, normalize
 from ringscope.support.lazy import lazy_pattern
@@ -204,18 +204,26 @@ class ServerLimits:
                 "too-large",
             )
 
-    def parse_actions(self, inputs: RunInputs, line: str | list[str], tick: int) -> list[Action]:
+    def parse_actions(
+        self,
+        inputs: RunInputs,
+        line: str | list[str],
+        tick: int,
+        parser: InjectionParser | None = None,
+    ) -> list[Action]:
         """Parse one or more action lines that a client injects into a run.
 
-        `tick` is the next tick that the run will compute. Raises `ProblemError` if a line is
-        invalid, or if the run would exceed the limit on actions, peers or the size of its `.conf`.
+        `tick` is the next tick that the run will compute. A live run passes its `parser`, so that
+        its earlier actions are not read again. Raises `ProblemError` if a line is invalid, or if
+        the run would exceed the limit on actions, peers or the size of its `.conf`.
         """
         lines = [line] if isinstance(line, str) else line
         if len(inputs.lines) + len(lines) > self.actions:
             raise invalid(f"a run can have at most {self.actions} injected actions", "too-large")
         with as_invalid(ScenarioError, "invalid-action"):
+            parser = parser or InjectionParser(inputs.scenario, inputs.actions)
             try:
-                actions = list(parse_all_injected(lines, tick, inputs.scenario, inputs.actions))
+                actions = parser.parse(lines, tick)
             except NeedsBranchError as error:
                 advice = f"send it as `line` to /api/runs/{{run}}/branches, with `tick` {tick}"
                 raise conflict(f"{error}; {advice}", "needs-branch") from None

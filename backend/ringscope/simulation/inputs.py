@@ -25,7 +25,7 @@ from ringscope.simulation.scenario import Scenario, parse_scenario
 from ringscope.simulation.scenario.conf_syntax import with_value
 from ringscope.simulation.scenario.course_driver import course_timeline
 from ringscope.simulation.scenario.rules import NEWEST_RULES
-from ringscope.simulation.scenario.run_id import run_id, run_to_conf
+from ringscope.simulation.scenario.run_id import RunIdentity, run_to_conf
 
 if TYPE_CHECKING:
     from ringscope.simulation.rerun import Rerun
@@ -66,7 +66,9 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
 
     def __reduce__(self) -> tuple[object, ...]:
         # Include the parsed scenario, because it carries the node's code to the other process.
-        return RunInputs, astuple(self), vars(self)
+        # The identity would repeat every line.
+        cached = {name: value for name, value in vars(self).items() if name != "_identity"}
+        return RunInputs, astuple(self), cached
 
     def parse_ahead(self) -> None:
         """Fill the slow cached properties now, while the parser's `yield_hook` may wait."""
@@ -81,10 +83,14 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def actions(self) -> tuple[Action, ...]:
         """The injected actions."""
-        actions: list[Action] = []
+        if not self.lines:
+            return ()
+        actions = []
+        peers = _highest_peer(self.scenario.peers, self.scenario.timeline)
         for line in self.lines:
-            peers = _highest_peer(self.scenario, actions)
-            actions.append(parse_line(line, peers, workload=self.scenario.workload))
+            action = parse_line(line, peers, workload=self.scenario.workload)
+            peers = _highest_peer(peers, [action])
+            actions.append(action)
         return tuple(actions)
 
     @cached_property
@@ -100,12 +106,16 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
     @cached_property
     def run_id(self) -> str:
         """The id of this run, the same on every machine."""
-        return run_id(self.scenario, self.seed, self.actions)
+        return self._identity.digest()
 
-    @property
+    @cached_property
+    def _identity(self) -> RunIdentity:
+        return RunIdentity.of(self.scenario, self.seed, self.actions)
+
+    @cached_property
     def peers(self) -> int:
         """The highest peer number in the run, including peers that join later."""
-        return _highest_peer(self.scenario, self.actions)
+        return _highest_peer(self.scenario.peers, [*self.scenario.timeline, *self.actions])
 
     @property
     def ticks(self) -> int:
@@ -118,16 +128,23 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         return run_to_conf(self.text, self.seed, self.scenario.rules, self.lines)
 
     def with_action(self, action: Action) -> "RunInputs":
-        """Return the inputs with one more injected action."""
-        inputs = replace(self, lines=(*self.lines, str(action)))
-        inputs.__dict__.update(scenario=self.scenario, actions=(*self.actions, action))
-        if "tested_key" in vars(self):  # It is slow to compute, and ignores injected actions.
-            vars(inputs)["tested_key"] = self.tested_key
+        """Return the inputs with one more injected action, without reading the others again."""
+        inputs = self._with_injected((*self.lines, str(action)), (*self.actions, action))
+        vars(inputs)["peers"] = _highest_peer(self.peers, [action])
+        if "_identity" in vars(self):
+            vars(inputs)["_identity"] = self._identity.with_action(action)
         return inputs
 
     def without_last_action(self) -> "RunInputs":
         """Return the inputs without the last injected action."""
-        return replace(self, lines=self.lines[:-1])
+        return self._with_injected(self.lines[:-1], self.actions[:-1])
+
+    def _with_injected(self, lines: tuple[str, ...], actions: tuple[Action, ...]) -> "RunInputs":
+        inputs = replace(self, lines=lines)
+        vars(inputs).update(scenario=self.scenario, actions=actions)
+        if "tested_key" in vars(self):  # It is slow to compute, and ignores injected actions.
+            vars(inputs)["tested_key"] = self.tested_key
+        return inputs
 
     def truncated(self, tick: int) -> "RunInputs":
         """Return a copy that keeps only the injected actions whose tick is before `tick`."""
@@ -207,6 +224,6 @@ class RunInputs(msgspec.Struct, frozen=True, dict=True):
         return Rerun(self.scenario, self.cluster, end, yield_now, cache, self.actions)
 
 
-def _highest_peer(scenario: Scenario, actions: Iterable[Action]) -> int:
-    joined = (action.peer for action in (*scenario.timeline, *actions) if isinstance(action, Join))
-    return max(scenario.peers, *joined, 0)
+def _highest_peer(peers: int, actions: Iterable[Action]) -> int:
+    joined = [action.peer for action in actions if isinstance(action, Join)]
+    return max([peers, *joined])

@@ -9,6 +9,7 @@ from tests.server.conftest import RecordingListener, VirtualTime, session_of, st
 
 from ringscope.analysis.runs.engine import RunGrade
 from ringscope.checking.course.report import Section
+from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import conflict
 from ringscope.server.runs.broadcast import Broadcaster
 from ringscope.server.runs.frames import EncodedFrames
@@ -379,3 +380,17 @@ def test_an_incremental_frame_has_the_keys_only_after_they_changed(time: Virtual
     snapshots = [frame.snapshot for frame in setup.sender.frames("ann")]
     assert [snapshot.keys is not None for snapshot in snapshots] == [False, True, False]
     assert all(snapshot.ages is not None for snapshot in snapshots)
+
+
+def test_quick_actions_reach_viewers_in_one_message_before_the_next_frame(time: VirtualTime):
+    setup = Setup(time)
+    setup.broadcast.watch("anna", "run")
+    for peer in 1, 2, 3:
+        setup.session.act(f"FAIL {peer}", ServerLimits())
+        setup.broadcast.run_changed(setup.session)
+    setup.session.step()
+    setup.broadcast.send_frame("run")
+    (_, _, first), (_, _, second), (_, third_event, _) = setup.sender.sent[:3]
+    assert msgspec.json.decode(first)["actions"] == ["AT 0 FAIL 1"]
+    assert msgspec.json.decode(second)["actions"] == ["AT 0 FAIL 1", "AT 0 FAIL 2", "AT 0 FAIL 3"]
+    assert third_event == "frame"

@@ -1,6 +1,7 @@
 """All runs of a server: what stays in memory, what comes back from storage."""
 
 from collections.abc import Callable, Iterator
+from cProfile import Profile
 from pathlib import Path
 from threading import Thread
 from unittest.mock import ANY, Mock, call
@@ -654,3 +655,32 @@ def test_an_unloaded_session_cannot_overwrite_the_progress_of_its_run(open_runs:
     runs.find(unloaded.id).step(5)
     runs.on_progress(unloaded)
     assert open_runs().info(unloaded.id).tick == 5
+
+
+@pytest.mark.parametrize("owner", ["", "guest"])
+def test_a_later_action_makes_no_more_calls_than_an_early_one(open_runs: Open, owner: str) -> None:
+    runs = open_runs()
+    session = runs.start(new_run(RunInputs("run", SMALL, seed=1), owner=owner), paused=True)
+    lines = ["CREATE key value", "DROP 0.1", "HEAL"]
+
+    def count_calls() -> int:
+        with Profile(builtins=False) as profile:
+            runs.act(session, lines)
+            session.info()
+        return sum(entry.callcount for entry in profile.getstats())
+
+    count_calls()  # The first actions fill caches.
+    early = count_calls()
+    runs.act(session, lines * 50)
+    count_calls()
+    assert count_calls() <= early
+
+
+def test_injected_actions_count_towards_the_size_of_a_run(open_runs: Open) -> None:
+    runs = open_runs()
+    session = start(runs, "run", SMALL, paused=True)
+    runs.act(session, [f"CREATE key{number} välue" for number in range(20)])
+    session.undo()
+    runs.act(session, "FAIL 2")
+    listed = msgspec.json.encode(runs.all()[0])
+    assert runs._storage.index.find(session.id).size == len(SMALL) + len(listed)

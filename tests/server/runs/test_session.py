@@ -196,7 +196,7 @@ def test_an_action_that_cannot_be_stored_has_no_effect(
     def acted(*_: object) -> None:
         raise OSError("the disk is full")
 
-    monkeypatch.setattr(listener, "on_action", acted)
+    monkeypatch.setattr(listener, "on_actions", acted)
     with pytest.raises(OSError, match="the disk is full"):
         session.act("FAIL 3", LIMITS)
     session.step()

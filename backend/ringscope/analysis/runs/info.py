@@ -219,16 +219,20 @@ def run_info(
     label: str = "",
     of_lesson: bool = False,
     with_text: bool = True,
+    injected: Sequence[ActionInfo] | None = None,
 ) -> RunInfo:
     """Build the `RunInfo` for the run `inputs` after `tick` ticks.
 
     If the scenario text is no longer valid, the fields derived from it get default values. If
     `with_text` is false, `scenario`, `conf`, `faults`, `notes` and `tested_key` are left empty.
+    A caller that has already described the injected actions passes them as `injected`.
     """
     try:
         settings: ScenarioSettings = inputs.scenario
         run_id, conf = inputs.run_id, inputs.conf if with_text else ""
-        node, injected = _node_info(inputs.scenario), inputs.actions
+        node = _node_info(inputs.scenario)
+        if injected is None:
+            injected = [action_info(action) for action in inputs.actions]
         faults = _fault_infos(inputs.scenario) if with_text else ()
         tested_key = inputs.tested_key if with_text else None
         notes = inputs.scenario.idle_words if with_text else ()
@@ -274,7 +278,7 @@ def run_info(
         rules=settings.rules,
         node=node,
         store=settings.store,
-        injected=[action_info(action) for action in injected],
+        injected=list(injected),
         faults=list(faults),
         tested_key=tested_key,
         notes=notes,

@@ -2,11 +2,12 @@
 
 Each watched run has a background task that sends at most 25 frames per second. A frame shows the
 latest tick, so ticks may be skipped. A *full* frame stands alone, while an *incremental* frame
-depends on the previous one. Three rules limit the load:
+depends on the previous one. Four rules limit the load:
 
 - Requests have priority. Each task spends at most a quarter of the time on frames, and all tasks
   together less than half.
 - Frames are sent less often if they are large or have many viewers.
+- Quick changes of a run, such as a script's actions, are combined into one message for each frame.
 - A viewer with too many unread messages is skipped, and gets a full frame when it catches up.
 """
 
@@ -19,6 +20,7 @@ import msgspec
 from msgspec.structs import replace
 
 from ringscope.analysis.runs.engine import RunGrade
+from ringscope.analysis.runs.info import RunState
 from ringscope.server.problems import ProblemError, internal_error
 from ringscope.server.runs.frames import EncodedFrames
 from ringscope.server.runs.replays import ReplayedLog
@@ -75,12 +77,17 @@ class _Viewers:
         grade: The grade that was last computed, to detect changes.
         graded_at: The time at which the grade was last checked.
         grading_seconds: How long the last grade took to compute and send.
+        announced: The state of the run in the last `run` event, or None after a frame before
+            which no change was waiting.
+        has_unsent_change: Whether a `run` event has to precede the next frame.
     """
 
     behind: dict[str, bool] = field(default_factory=dict)
     grade: RunGrade | None = None
     graded_at: float = float("-inf")
     grading_seconds: float = 0.0
+    announced: RunState | None = None
+    has_unsent_change: bool = False
 
     def forget_grade(self) -> None:
         """Make the broadcaster send the grade with the next frame, even if it has not changed."""
@@ -166,12 +173,24 @@ class Broadcaster:
     def run_changed(self, session: Session) -> None:
         """Send the current `RunInfo` of a run to its viewers.
 
-        If the run has stopped, a changed grade is sent with the next frame, without the usual
-        delay.
+        It repeats all actions. So further changes wait for the next frame, unless they change the
+        run's state. If the run has stopped, a changed grade is sent with the next frame, without
+        the usual delay.
         """
-        self._send_all(session.id, "run", session.info)
-        if session.state != "running" and (viewers := self._viewers.get(session.id)):
+        viewers = self._viewers.get(session.id)
+        if viewers is None:
+            return
+        if viewers.announced == session.state:
+            viewers.has_unsent_change = True
+        else:
+            self._announce(session, viewers)
+        if session.state != "running":
             viewers.graded_at = float("-inf")
+
+    def _announce(self, run: ViewableRun, viewers: _Viewers) -> None:
+        viewers.announced = run.state
+        viewers.has_unsent_change = False
+        self._send_all(run.id, "run", run.info)
 
     def _send_all(self, run: str, event: str, payload: Callable[[], object]) -> None:
         if viewers := self._viewers.get(run):
@@ -247,10 +266,16 @@ class Broadcaster:
         frame. A viewer with too many unread messages gets nothing.
         """
         viewers = self._viewers.get(run.id, _Viewers())
+        # The `run` event below must not count, or a stream of changes would hold back all frames.
+        unread = {client: self._sender.unread(client) for client in viewers.behind}
+        if viewers.has_unsent_change:
+            self._announce(run, viewers)
+        else:
+            viewers.announced = None
         max_unread = 1 if len(frames.changes) > _LARGE_FRAME_BYTES else _MAX_UNREAD
         sent = 0
         for client, behind in list(viewers.behind.items()):
-            if self._sender.unread(client) >= max_unread:
+            if unread.get(client, 0) >= max_unread:
                 viewers.behind[client] = behind or bool(frames.changes)
                 continue
             if not (frame := frames.whole if behind else frames.changes):

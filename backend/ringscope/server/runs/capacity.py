@@ -10,9 +10,10 @@ from collections import Counter, defaultdict, deque
 from collections.abc import Callable, Sequence
 from operator import attrgetter
 
+from ringscope.actions.action import Action
 from ringscope.server.limits import ServerLimits
 from ringscope.server.problems import ProblemError, conflict, too_many
-from ringscope.server.storage.run_index import RunIndex, size_of
+from ringscope.server.storage.run_index import RunIndex, size_of, size_of_actions
 from ringscope.server.storage.stored_run import RunEntry, StoredRun
 
 
@@ -42,20 +43,25 @@ class RunCapacity:
 
         Raises `ProblemError` if it cannot fit.
         """
-        evicted = self.choose_for_bytes(new)
+        size = size_of(new)
+        evicted = self._choose_for_bytes(new, size, growth=size)
         plain = self._list_plain(new, evicted)
         # Runs that are being watched may exceed this number for a while.
         excess = len(plain) + 1 - self._limits.stored_runs
         return evicted + self._choose(plain, excess, lambda _: 1)
 
-    def choose_for_bytes(self, run: StoredRun) -> list[RunEntry]:
-        """Return the runs to delete, so that the new or enlarged `run` fits the limits on bytes.
+    def choose_for_actions(self, run: StoredRun, actions: Sequence[Action]) -> list[RunEntry]:
+        """Return the runs to delete before `actions` are injected into `run`.
 
-        Raises `ProblemError` if it cannot fit.
+        Raises `ProblemError` if they cannot fit.
         """
-        size = size_of(run)
+        growth = size_of_actions(actions)
         before = self._index.find(run.id)
-        growth = size - before.size if before else size
+        size = before.size if before else size_of(run)
+        return self._choose_for_bytes(run, size + growth, growth)
+
+    def _choose_for_bytes(self, run: StoredRun, size: int, growth: int) -> list[RunEntry]:
+        """Return the runs to delete, so that `run` can grow by `growth` bytes to `size` bytes."""
         evicted: list[RunEntry] = []
         for owner, limit, whose in self._list_spaces(run.owner):
             if size > limit:

@@ -9,11 +9,11 @@ limits the stored runs.
 import logging
 from collections.abc import Iterable, Sequence
 from contextlib import suppress
-from functools import reduce
 from threading import Lock
 
 from msgspec.structs import replace
 
+from ringscope.actions.action import Action
 from ringscope.analysis.runs.engine import RunGrade
 from ringscope.analysis.runs.info import RunInfo, RunState
 from ringscope.server.access import check_code
@@ -314,10 +314,8 @@ class RunManager:
     def act(self, session: Session, line: str | list[str]) -> None:
         """Inject one or more actions, such as `FAIL 3`, into the next tick of a run."""
         if (stored := session.stored).owner:
-            session.check_can_advance()
-            actions = self._limits.parse_actions(stored.inputs, line, session.tick)
-            inputs = reduce(RunInputs.with_action, actions, stored.inputs)
-            self._evict(self._capacity.choose_for_bytes(replace(stored, inputs=inputs)))
+            actions = session.parse_actions(line, self._limits)
+            self._evict(self._capacity.choose_for_actions(stored, actions))
         session.act(line, self._limits)
 
     def delete(self, run: str) -> None:
@@ -344,9 +342,10 @@ class RunManager:
     # --- `SessionListener` -----------------------------------------------------------------------
 
     def on_progress(self, session: Session) -> None:
-        """Save the progress of `session`, unless it has already been deleted or unloaded."""
+        """Save the progress and the summary of `session`, unless it was deleted or unloaded."""
         if self._sessions.get(session.id) is session:
             self._storage.update_run(session.stored)
+            self._storage.save_summary(session.stored)
 
     def on_change(self, session: Session) -> None:
         """Save the changed `session` and notify its viewers, unless it was deleted or unloaded.
@@ -355,8 +354,8 @@ class RunManager:
         """
         if self._sessions.get(session.id) is not session:
             return
-        self.on_progress(session)
-        self._storage.save_summary(session.stored)
+        # The summary repeats all actions, and is not read while the run is in memory.
+        self._storage.update_run(session.stored)
         if self.publisher:
             self.publisher.run_changed(session)
         if session.state == "finished" and session._given_grade is None:
@@ -368,13 +367,14 @@ class RunManager:
             if self._sessions.get(session.id) is session:  # It may be deleted during the audit.
                 self._storage.save_grade(grade)
 
-    def on_action(self, session: Session, number: int, line: str) -> None:
-        """Store an injected action before it takes effect."""
-        self._storage.add_action(session.id, number, line)
+    def on_actions(self, session: Session, number: int, actions: Sequence[Action]) -> None:
+        """Store injected actions before they take effect."""
+        self._storage.add_actions(session.id, number, actions)
 
     def on_undo(self, session: Session, number: int) -> None:
         """Delete an injected action from the database after it was undone."""
         self._storage.delete_action(session.id, number)
+        self._storage.save_summary(session.stored)  # This also reduces the run's size.
 
     def _update_metadata(self, run: str) -> None:
         """If the run is in memory, reload its label and parent, and notify its viewers."""

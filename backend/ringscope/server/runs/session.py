@@ -16,14 +16,15 @@ use a virtual clock.
 
 import logging
 import sys
-from collections.abc import Callable, Iterator
+from collections.abc import Callable, Iterator, Sequence
 from math import inf
 from typing import Protocol
 
 from msgspec.structs import replace
 
+from ringscope.actions.action import Action
 from ringscope.analysis.runs.engine import RunGrade
-from ringscope.analysis.runs.info import RunInfo, RunState
+from ringscope.analysis.runs.info import RunInfo, RunState, action_info
 from ringscope.checking.history.run_history import History
 from ringscope.checking.properties.key_histories import KeyHistories
 from ringscope.server.jobs.task import Task, TaskContext
@@ -38,6 +39,7 @@ from ringscope.server.runs.pacer import Pacer
 from ringscope.server.runtime import SLICE_SECONDS, Runtime, always_wanted
 from ringscope.server.storage.stored_run import StoredRun, check_speed
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.scenario.injection import InjectionParser
 
 _log = logging.getLogger(__name__)
 
@@ -58,8 +60,8 @@ class SessionListener(Protocol):
     def on_change(self, session: "Session") -> None:
         """Called after a step, and when the run's status, speed or injected actions change."""
 
-    def on_action(self, session: "Session", number: int, line: str) -> None:
-        """Called before an injected action takes effect. `number` is its index, from 0."""
+    def on_actions(self, session: "Session", number: int, actions: Sequence[Action]) -> None:
+        """Called before `actions` are injected. `number` is the index of the first one, from 0."""
 
     def on_undo(self, session: "Session", number: int) -> None:
         """Called after the last injected action has been undone. `number` was its index."""
@@ -113,6 +115,9 @@ class Session:
         applied = _without_waiting_actions(stored)
         self._pending_lines = list(self.inputs.lines[len(applied.lines) :])
         self._hold_lines_until = stored.tick if self._pending_lines else 0
+        # These two are kept up to date, so that a new action costs no more than the first one.
+        self._injected = [action_info(action) for action in self.inputs.actions]
+        self._parser = InjectionParser(self.inputs.scenario, self.inputs.actions)
         self._has_background_task = False
         self._is_auditing = False
         self._given_grade: RunGrade | None = None  # The final grade by an earlier release.
@@ -180,7 +185,7 @@ class Session:
 
         If `with_text` is false, long fields such as the scenario text are left empty.
         """
-        return self.stored.info(with_text)
+        return self.stored.info(with_text, self._injected)
 
     def update_metadata(self, stored: StoredRun) -> None:
         """Take over the run's descriptive fields, such as label and parent, from `stored`."""
@@ -382,15 +387,22 @@ class Session:
         self._pacer.restart(self._runtime.now(), check_speed(speed))
         self._listener.on_change(self)
 
+    def parse_actions(self, line: str | list[str], limits: ServerLimits) -> list[Action]:
+        """Return the actions that `act` would inject now, or raise its `ProblemError`."""
+        self.check_can_advance()
+        return limits.parse_actions(self.inputs, line, self.tick, self._parser)
+
     def act(self, line: str | list[str], limits: ServerLimits) -> None:
         """Inject one or more actions, such as `FAIL 3`, into the next tick.
 
         If any action is invalid, this raises `ProblemError` and injects nothing.
         """
-        self.check_can_advance()
-        for action in limits.parse_actions(self.inputs, line, self.tick):
-            self._listener.on_action(self, len(self.inputs.lines), str(action))
+        actions = self.parse_actions(line, limits)
+        self._listener.on_actions(self, len(self.inputs.lines), actions)
+        for action in actions:
             self.inputs = self.inputs.with_action(action)
+            self._injected.append(action_info(action))
+            self._parser.add(action)
             self._pending_lines.append(str(action))
         self._listener.on_change(self)
 
@@ -407,6 +419,8 @@ class Session:
             )
         self._pending_lines.pop()
         self.inputs = self.inputs.without_last_action()
+        self._injected.pop()
+        self._parser = InjectionParser(self.inputs.scenario, self.inputs.actions)
         self._listener.on_undo(self, len(self.inputs.lines))
         self._listener.on_change(self)
 

@@ -5,13 +5,15 @@ without the long fields. The summary is only a cache. It is missing after the ru
 changed, and it is ignored if another release has written it.
 """
 
+from collections.abc import Iterable
 from contextlib import suppress
 
 import msgspec
 from msgspec.structs import replace
 
 from ringscope import __version__
-from ringscope.analysis.runs.info import RunInfo
+from ringscope.actions.action import Action
+from ringscope.analysis.runs.info import RunInfo, action_info
 from ringscope.server.storage.database import Database
 from ringscope.server.storage.stored_run import RunEntry, StoredRun
 
@@ -42,6 +44,13 @@ _decode = msgspec.json.Decoder(RunInfo).decode
 def size_of(run: StoredRun) -> int:
     """Return the bytes of a run's scenario and summary. The summary includes the actions."""
     return len(run.inputs.text.encode()) + len(msgspec.json.encode(run.info(with_text=False)))
+
+
+def size_of_actions(actions: Iterable[Action]) -> int:
+    """Return the bytes that injected `actions` add to the summary of a run."""
+    # Each action is an entry in two lists, and each entry has a comma.
+    entries = (entry for action in actions for entry in (str(action), action_info(action)))
+    return sum(len(msgspec.json.encode(entry)) + len(",") for entry in entries)
 
 
 class RunIndex:
@@ -106,6 +115,11 @@ class RunIndex:
         """Return whether the summary of a run is up to date."""
         query = "SELECT 1 FROM run_summaries WHERE run = ? AND version = ?"
         return bool(self._database.value(query, run, __version__))
+
+    def enlarge(self, run: str, actions: Iterable[Action]) -> None:
+        """Add newly injected `actions` to the size of a run, without writing its summary again."""
+        growth = size_of_actions(actions)
+        self._database.write("UPDATE runs SET size = size + ? WHERE id = ?", growth, run)
 
     def summarize(self, run: StoredRun) -> None:
         """Store the summary and the size of a run.

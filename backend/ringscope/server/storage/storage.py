@@ -11,7 +11,7 @@ A damaged database is served as far as it can be read. The damage is logged and 
 """
 
 import logging
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Callable, Iterable, Iterator, Sequence
 from contextlib import suppress
 from functools import lru_cache
 from pathlib import Path
@@ -20,6 +20,7 @@ from typing import Any
 import msgspec
 from msgspec.structs import replace
 
+from ringscope.actions.action import Action
 from ringscope.analysis.runs.engine import RunGrade
 from ringscope.analysis.runs.info import RunInfo
 from ringscope.server.ids import new_code
@@ -252,6 +253,16 @@ class Storage:
                     run.tick, run.state, run.speed, run.error, run.id,
                 )  # fmt: skip
         self._progress.clear()
+
+    def add_actions(self, run: str, number: int, actions: Sequence[Action]) -> None:
+        """Store all of the injected `actions` or none, and add them to the size of the run.
+
+        `number` is the index of the first one in the run, from 0.
+        """
+        with self.database.transaction():
+            for index, action in enumerate(actions, start=number):
+                self.add_action(run, index, str(action))
+            self.index.enlarge(run, actions)
 
     def add_action(self, run: str, number: int, line: str) -> None:
         """Store an injected action of a run. `number` is its index in the run, from 0."""

@@ -1,11 +1,11 @@
 """The database record of a run: its inputs, its progress, and the run that it branched from."""
 
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from typing import NamedTuple
 
 import msgspec
 
-from ringscope.analysis.runs.info import RunInfo, RunState, run_info
+from ringscope.analysis.runs.info import ActionInfo, RunInfo, RunState, run_info
 from ringscope.server.ids import new_id, now
 from ringscope.server.problems import invalid
 from ringscope.simulation.inputs import RunInputs
@@ -41,15 +41,16 @@ class StoredRun(msgspec.Struct, frozen=True):
     owner: str = ""
     of_lesson: bool = False
 
-    def info(self, with_text: bool = True) -> RunInfo:
+    def info(self, with_text: bool = True, injected: Sequence[ActionInfo] | None = None) -> RunInfo:
         """Return the run's settings and progress for clients.
 
-        If `with_text` is false, long fields such as the scenario text are left empty.
+        If `with_text` is false, long fields such as the scenario text are left empty. A caller
+        that has already described the injected actions passes them as `injected`.
         """
         return run_info(
             self.inputs, self.id, self.tick, self.state, speed=self.speed, created=self.created,
             error=self.error, parent=self.parent, forked_at=self.forked_at, label=self.label,
-            of_lesson=self.of_lesson, with_text=with_text,
+            of_lesson=self.of_lesson, with_text=with_text, injected=injected,
         )  # fmt: skip
 
 

@@ -13,6 +13,7 @@ rejected only when the run reaches it. Actions injected into a running simulatio
 
 from collections.abc import Callable, Hashable, Sequence
 from contextlib import nullcontext, suppress
+from copy import copy
 from math import inf
 from typing import Literal, NamedTuple
 
@@ -86,6 +87,12 @@ class TimelineValidator:
         self._changed_by: dict[str, int] = {}
         self._tick = 0
         self._origin = ""
+
+    def copy(self) -> "TimelineValidator":
+        """Return a validator in the same state, whose later actions do not affect this one."""
+        other = copy(self)
+        vars(other).update({name: copy(value) for name, value in vars(self).items()})
+        return other
 
     def accept(
         self, action: Action, line: int, expect: Callable[["TimelineValidator"], None]

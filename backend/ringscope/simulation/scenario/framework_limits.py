@@ -164,7 +164,15 @@ def check_added(
         return
     for _, error in _list_extra_values(added, is_saved=False):
         raise error
-    earlier = [*scenario.timeline, *done]
+    if not has_framework(scenario):
+        return
+    # Only an earlier create or delete of the same key can affect an added operation.
+    keys = {action.key for action in added if isinstance(action, ClientOperation)}
+    earlier = [
+        action
+        for action in (*scenario.timeline, *done)
+        if isinstance(action, (Create, Delete)) and action.key in keys
+    ]
     accepted = {index for index, _ in _list_unsupported(scenario, seed, earlier)}
     for index, error in _list_unsupported(scenario, seed, [*earlier, *added]):
         if index not in accepted:

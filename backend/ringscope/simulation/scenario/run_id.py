@@ -1,28 +1,27 @@
 """Compute the id of a run, and write a run as a `.conf` or as a link.
 
-A run is identified by its scenario, seed, rules and injected actions. Injected actions are
-validated as if they were at the end of the scenario's file. So every run, even an interactive one,
-can be written as one valid `.conf` that has the same id.
+A run is identified by its scenario, seed, rules and injected actions. Every run, even an
+interactive one, can be written as one `.conf` that has the same id.
 """
 
 from base64 import urlsafe_b64encode
-from collections.abc import Iterable, Iterator, Sequence
-from contextlib import suppress
+from bisect import bisect_right
+from collections.abc import Iterable, Sequence
 from dataclasses import fields
 from functools import lru_cache
 from hashlib import sha256
+from operator import attrgetter
+from typing import NamedTuple
 from zlib import MAX_WBITS, compressobj
 
 from ringscope.actions.action import Action
-from ringscope.actions.line_parser import BARE_WORD, ScenarioError, in_quotes, tokenize
+from ringscope.actions.line_parser import BARE_WORD, in_quotes, tokenize
 from ringscope.peers.python.assumptions import ASSUMPTION_NAMES
-from ringscope.simulation.faults.registry import parse_action, validate
-from ringscope.simulation.faults.validation import INJECTED_LINE
 from ringscope.simulation.scenario.conf_syntax import with_value
 from ringscope.simulation.scenario.rules import MORE_ASSUMPTIONS, engine_name
 from ringscope.simulation.scenario.scenario import Scenario
 from ringscope.simulation.scenario.settings import ScenarioSettings
-from ringscope.support.yielding import yield_hook
+from ringscope.support.yielding import in_slices
 
 #: The number of hexadecimal digits in a run id.
 DIGITS = 16
@@ -38,36 +37,37 @@ _ALWAYS_HASHED = {
 INJECTED_COMMENT = "# by hand"
 
 
-def parse_all_injected(
-    lines: Iterable[str], tick: int, scenario: Scenario, done: Sequence[Action]
-) -> Iterator[Action]:
-    """Parse and yield the actions that a user adds to a run at `tick`, after those in `done`.
+class RunIdentity(NamedTuple):
+    """The lines from which the id of a run is hashed.
 
-    Raises `ScenarioError` if a line is invalid or contradicts an earlier action.
+    Attributes:
+        settings: The lines for the rules version, the seed and the settings.
+        actions: A line for each action, in the order in which they apply.
+        ticks: The tick of each of `actions`.
     """
-    cluster = scenario.validator()
-    origins = [*scenario.lines, *(INJECTED_LINE for _ in done)]
-    before = zip([*scenario.timeline, *done], origins, strict=True)
-    for earlier, at_line in sorted(before, key=lambda pair: pair[0].tick):
-        if earlier.tick <= tick:
-            # The action was valid in an earlier release, and it has already been applied.
-            with suppress(ScenarioError):
-                validate(cluster, earlier, at_line)
-    for line in lines:
-        for action in _parse_injected(line, tick, cluster.peers, scenario):
-            validate(cluster, action, INJECTED_LINE)
-            yield action
 
+    settings: tuple[str, ...]
+    actions: tuple[str, ...]
+    ticks: tuple[int, ...]
 
-def _parse_injected(line: str, tick: int, peers: int, scenario: Scenario) -> list[Action]:
-    try:
-        return [parse_action(line, tick, peers, scenario.ticks, scenario.workload)]
-    except ScenarioError:
-        from ringscope.simulation.scenario.series_edits import parse_as_crashes
+    @classmethod
+    def of(cls, scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> "RunIdentity":
+        """Return the lines for the run of `scenario` with the injected actions `by_hand`."""
+        actions = all_actions(scenario, by_hand)
+        lines = tuple(map(_hashed_line, in_slices(actions)))
+        ticks = tuple(map(attrgetter("tick"), actions))
+        return cls(_hashed_settings(scenario, seed), lines, ticks)
 
-        if (crashes := parse_as_crashes(line, tick, peers, scenario)) is None:
-            raise
-        return crashes
+    def with_action(self, action: Action) -> "RunIdentity":
+        """Return the lines with one more injected action, without formatting the others again."""
+        index = bisect_right(self.ticks, action.tick)
+        lines = (*self.actions[:index], _hashed_line(action), *self.actions[index:])
+        ticks = (*self.ticks[:index], action.tick, *self.ticks[index:])
+        return RunIdentity(self.settings, lines, ticks)
+
+    def digest(self) -> str:
+        """Return the id of the run."""
+        return sha256("\n".join(self.settings + self.actions).encode()).hexdigest()[:DIGITS]
 
 
 def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str:
@@ -77,6 +77,10 @@ def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str
     the rules version, and all actions in the order in which they apply. It does not depend on how
     the file is formatted, or on whether an action was injected or is a line of the file.
     """
+    return RunIdentity.of(scenario, seed, by_hand).digest()
+
+
+def _hashed_settings(scenario: Scenario, seed: int) -> tuple[str, ...]:
     values = {field.name: getattr(scenario, field.name) for field in fields(ScenarioSettings)}
     del values["seed"]
     del values["points"]  # Like the expectations, they do not change the run.
@@ -89,13 +93,7 @@ def run_id(scenario: Scenario, seed: int, by_hand: Iterable[Action] = ()) -> str
     engine = engine_name(values.pop("rules"))
     settings = [f"{name}={value!r}" for name, value in values.items()]
     settings += (f"{name}={value!r}" for name, value in scenario.changed_constants.items())
-    actions = all_actions(scenario, by_hand)
-    run = [f"engine={engine}", f"seed={seed}", *settings]
-    pause = yield_hook.get()
-    for action in actions:
-        pause()
-        run.append(_hashed_line(action))
-    return sha256("\n".join(run).encode()).hexdigest()[:DIGITS]
+    return f"engine={engine}", f"seed={seed}", *settings
 
 
 def _hashed_line(action: Action) -> str:
