@@ -226,7 +226,7 @@ def _observe_answer(state: ConditionState, number: str, value: str) -> Observati
 
 
 def _count_copies(state: ConditionState, key: str, bound: str, count: str) -> Observation:
-    holders = state.holders(key)
+    holders = state.written.list_holders(key)
     seen = f"No running peer holds the key {_quote(key)}."
     if holders:
         holds = verb(len(holders), "holds", "hold")
@@ -238,7 +238,7 @@ def _count_copies(state: ConditionState, key: str, bound: str, count: str) -> Ob
 
 def _check_placement(state: ConditionState, key: str) -> Observation:
     replicas = state.copies.replica_set(key)
-    lacking = sorted(set(replicas).difference(state.holders(key)))
+    lacking = sorted(set(replicas).difference(state.written.list_holders(key)))
     copies = _count_copies(state, key, "at least", "1")
     if not state.scenario.capabilities.uses_ring:
         return _unknown("The code does not place its keys on a ring.", copies)
@@ -261,13 +261,13 @@ def _observe_key(
 def _observe_every_key(
     check: Callable[..., Observation], state: ConditionState, *arguments: str
 ) -> Observation:
-    if not state.written_keys:
+    if not state.written.keys:
         return Observation(False, "No key was written successfully and kept.", is_known=False)
-    for key in state.written_keys:
+    for key in state.written.keys:
         observation = check(state, key, *arguments)
         if not (observation.is_true and observation.is_known):
             return _require_copies(state, observation)
-    seen = f"It is true for {pluralize(len(state.written_keys), 'key')}. {observation.seen}"
+    seen = f"It is true for {pluralize(len(state.written.keys), 'key')}. {observation.seen}"
     return _require_copies(state, observation._replace(seen=seen))
 
 

@@ -5,10 +5,10 @@ from collections.abc import Collection
 
 from ringscope.checking.history.copies import CopyTracker
 from ringscope.checking.history.membership_matrix import MembershipMatrix
+from ringscope.checking.history.written_keys import WrittenKeys
 from ringscope.checking.properties import PropertyMonitor, PropertyStatus
 from ringscope.events import (
     AnyEvent,
-    CopyStored,
     MembersRemoved,
     NodeChanged,
     OperationEnded,
@@ -35,8 +35,7 @@ class ConditionState:
         store_messages: The part of `messages` that belongs to the store.
         started: The operations that have started, by their transaction numbers.
         keys: The keys of those operations.
-        written_keys: The keys that were written successfully, and that no client has tried to
-            delete since. It is an ordered set.
+        written: The keys that should exist, and the peers that hold their values.
         ever_started: The peers that have started at least once.
         removers: For each peer, the peers that have removed it since they last started.
         attributes: The current attribute values of each peer that runs a user's node.
@@ -52,13 +51,12 @@ class ConditionState:
         self.started: set[int] = set()
         self.ended: dict[int, OperationEnded] = {}
         self.keys: set[str] = set()
-        self.written_keys: dict[str, None] = {}
-        self._values: dict[tuple[str, int], str | None] = {}  # By key and peer.
         self.ever_started: set[int] = set()
         self.removers: dict[int, set[int]] = defaultdict(set)
         self.attributes: dict[int, dict[str, object]] = {}
         self.membership = MembershipMatrix()
         self.copies = CopyTracker(self.membership, scenario.placement)
+        self.written = WrittenKeys(self.copies, has_versions=scenario.capabilities.has_versions)
         self.properties = PropertyMonitor(
             self.membership, self.copies, [], scenario, required=properties
         )
@@ -67,6 +65,7 @@ class ConditionState:
         """Update the state with the next event of the run."""
         self.membership.on_event(event)
         self.copies.on_event(event)
+        self.written.on_event(event)
         self.properties.on_event(event)
         match event:
             case TickEnded(tick=tick, sent=sent, lost=lost):
@@ -75,17 +74,11 @@ class ConditionState:
                 self.messages += sent + lost
             case _StoreMessagesCounted(count=count):
                 self.store_messages += count
-            case CopyStored(key=key, peer=peer, value=value):
-                self._values[key, peer] = value
-            case OperationStarted(transaction=number, key=key, kind=kind):
+            case OperationStarted(transaction=number, key=key):
                 self.started.add(number)
                 self.keys.add(key)
-                if kind == "delete":
-                    self.written_keys.pop(key, None)
-            case OperationEnded(transaction=number, key=key, kind=kind, outcome=outcome):
+            case OperationEnded(transaction=number):
                 self.ended[number] = event
-                if outcome == "success" and kind in ("create", "update"):
-                    self.written_keys[key] = None
             case PeerStarted(peer=peer):
                 self.ever_started.add(peer)
                 self.attributes[peer] = {}
@@ -100,7 +93,7 @@ class ConditionState:
     @property
     def has_copies(self) -> bool:
         """Whether any peer has ever stored a copy that Ringscope can see."""
-        return bool(self._values)
+        return bool(self.written.values)
 
     def is_yet_to_start(self, peer: int) -> bool:
         """Return whether `peer` belongs to the scenario, but has not started so far."""
@@ -125,19 +118,3 @@ class ConditionState:
             for other in self.members()
             if other != peer and 1 <= peer <= len(matrix) and matrix[other - 1, peer - 1]
         ]
-
-    def holders(self, key: str) -> list[int]:
-        """Return the running peers that hold the newest value of `key`, unless it is deleted."""
-        newest = self.copies.newest(key)
-        if newest is None:
-            return []
-        _, has_value = newest
-        if not has_value:
-            return []
-        held = self.copies.held[key]
-        holders = [peer for peer, copy in held.items() if copy == newest]
-        if not self.scenario.capabilities.has_versions:
-            # Inferred versions differ if a client writes the same value twice.
-            value = self._values[key, holders[0]]
-            holders = [peer for peer in held if self._values[key, peer] == value]
-        return sorted(holders)
