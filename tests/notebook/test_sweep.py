@@ -352,7 +352,7 @@ def test_ctrl_c_keeps_the_finished_runs(monkeypatch: pytest.MonkeyPatch) -> None
             raise KeyboardInterrupt
         return {"twice": 2 * run.seed}
 
-    monkeypatch.setattr(sys.modules[map_on_demand.__module__], "measure_run", until_ctrl_c)
+    monkeypatch.setattr(sys.modules[map_on_demand.__module__], "apply_measures", until_ctrl_c)
     with pytest.raises(KeyboardInterrupt) as stop:
         rs.sweep(SMALL, crashes, seeds=range(1, 6))
     assert [*stop.value.table.twice] == [2, 4]

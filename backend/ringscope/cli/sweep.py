@@ -20,7 +20,6 @@ from typing import Any
 import click
 
 from ringscope.checking.history import measures as known
-from ringscope.checking.history.measures import Measure
 from ringscope.cli.grade import join_seeds, number_range
 from ringscope.cli.group import BadInput, jobs_option, main, warn_of_ignored_options
 from ringscope.cli.parallel import dask_option, open_executor
@@ -42,7 +41,8 @@ from ringscope.support.parallel.start import usable_cores
 #: The names of the built-in measures. They are repeated here so that `--help` need not import the
 #: simulation. A test checks that the list is complete.
 MEASURES = (
-    "balance", "detection", "false_alarms", "hops", "messages", "outcomes", "staleness", "traffic",
+    "availability", "balance", "detection", "false_alarms", "hops", "messages", "outcomes",
+    "recovery", "staleness", "traffic",
 )  # fmt: skip
 _VARY_USAGE = "--vary needs a name and its values, as in FANOUT=1,2,3"
 
@@ -56,6 +56,12 @@ _VARY_USAGE = "--vary needs a name and its values, as in FANOUT=1,2,3"
     multiple=True,
     required=True,
     help="Choose what to measure. You can repeat this option.",
+)
+@click.option(
+    "--since",
+    metavar="TICK",
+    type=click.IntRange(min=0),
+    help="For availability, count only the operations that start from this tick on.",
 )
 @click.option(
     "--vary",
@@ -90,6 +96,7 @@ _VARY_USAGE = "--vary needs a name and its values, as in FANOUT=1,2,3"
 def sweep(
     name: RunName,
     measures: tuple[str, ...],
+    since: int | None,
     varied: tuple[str, ...],
     seeds: tuple[str, ...],
     out: Any,
@@ -104,6 +111,11 @@ def sweep(
     \b
     ringscope sweep singlefailure --measure detection --vary FANOUT=1,2,3 --vary T_FAIL=5,10
     """
+    chosen = {measure: getattr(known, measure) for measure in measures}
+    if since is not None:
+        if "availability" not in chosen:
+            raise BadInput("--since applies only to availability; add --measure availability")
+        chosen["availability"] = known.availability(since=since)
     if out.name != "-":
         check_output(out.name, "csv")
     lists = list(map(_parse_vary, varied))
@@ -111,7 +123,6 @@ def sweep(
     [scenario] = load([first])
     jobs = jobs or usable_cores()
     announce([scenario], jobs)
-    chosen: list[type[Measure]] = [getattr(known, measure) for measure in measures]
     values = _read_values(lists, first)
     _refuse_if_also_set(values, name, scenario)
     for field in ("node", "membership"):
@@ -121,7 +132,7 @@ def sweep(
     share = partial(map_on_demand if dask is None else map_runs, workers=open_executor(jobs, dask))
     source = first if first.numbers else scenario
     try:
-        _write(out, *sweep_rows(source, chosen, tried, values, share, resume))
+        _write(out, *sweep_rows(source, list(chosen.values()), tried, values, share, resume))
     except SweepStopped as stopped:
         if stopped.rows:
             _write(out, stopped.columns, stopped.rows)

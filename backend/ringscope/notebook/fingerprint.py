@@ -10,7 +10,7 @@ import dis
 import sys
 from collections.abc import Iterator
 from contextlib import suppress
-from functools import cached_property
+from functools import cached_property, partial
 from hashlib import blake2b
 from pathlib import Path
 from secrets import token_hex
@@ -18,6 +18,7 @@ from types import CodeType, FunctionType, ModuleType
 from typing import Any
 
 from ringscope.checking.history.measures import REVISIONS, Measure
+from ringscope.notebook.measuring import get_module, get_name, is_shipped
 from ringscope.peers.python.loading.code import NodeCode
 from ringscope.support.parallel.pickling import CACHED_FUNCTION
 from ringscope.support.scratch import spare_root
@@ -27,18 +28,21 @@ from ringscope.support.user_classes import closure_values, with_stored_paths
 _IGNORED = ("__doc__", "__firstlineno__", "__module__", "__slotnames__")
 
 
-def fingerprint(measure: type[Measure]) -> str:
+def fingerprint(measure: Any) -> str:
     """Return the name of `measure` with a version suffix, for detecting outdated stored results.
 
-    A built-in measure gets its revision number, if it has one. A user's measure gets a hash of its
-    code and of the user's functions, classes and values that it refers to. The hash is computed
-    from objects in memory, because code in a notebook has no source file.
+    A built-in measure gets its revision number and its arguments, if it has any. A user's measure
+    gets a hash of its code and of the user's functions, classes and values that it refers to. The
+    hash is computed from objects in memory, because code in a notebook has no source file.
     """
-    name = measure.__name__
-    if measure.__module__ == Measure.__module__:
+    name = get_name(measure)
+    if is_shipped(measure):
+        if isinstance(measure, partial):
+            return f"{fingerprint(measure.func)}{measure.keywords}"
         return f"{name}@{REVISIONS[measure]}" if measure in REVISIONS else name
+    described = (measure, vars(measure)) if isinstance(measure, FunctionType) else measure
     try:
-        description = with_stored_paths(_Describer(measure.__module__).describe(measure))
+        description = with_stored_paths(_Describer(get_module(measure)).describe(described))
     # The measure can refer to any object. If in doubt, treat the measure as changed.
     except Exception:
         description = token_hex()
@@ -60,7 +64,7 @@ def fingerprint_of_node(code: NodeCode) -> str:
     return blake2b(description.encode(), digest_size=8).hexdigest()
 
 
-def clear_caches(owner: type) -> None:
+def clear_caches(owner: object) -> None:
     """Empty the `functools` caches that a node or a measure uses, so that it reads files again."""
     describer = _Describer(_module_of(owner))
     with suppress(Exception):  # Then its fingerprint matches no stored result.
@@ -70,9 +74,9 @@ def clear_caches(owner: type) -> None:
             value.cache_clear()
 
 
-def _module_of(owner: type) -> str:
+def _module_of(owner: object) -> str:
     """Return the user's module that defines `owner`, or the class that Ringscope has frozen."""
-    modules = (cls.__module__ for cls in getattr(owner, "__mro__", [owner]))
+    modules = map(get_module, getattr(owner, "__mro__", [owner]))
     return next((name for name in modules if name.partition(".")[0] != "ringscope"), "")
 
 

@@ -20,11 +20,11 @@ from threading import Lock
 from traceback import walk_stack
 from typing import BinaryIO, NamedTuple
 
-from ringscope.analysis.runs.sweep import measure_run
-from ringscope.checking.history.measures import Measure, Numbers
+from ringscope.checking.history.measures import Numbers
 from ringscope.events import to_json_value
 from ringscope.notebook.fingerprint import clear_caches, fingerprint, fingerprint_of_node
 from ringscope.notebook.inputs import CHANGED, RELEASE, UNKNOWN, InputRecorder, Inputs, read_state
+from ringscope.notebook.measuring import AnyMeasure, apply_measures, get_module
 from ringscope.peers.python.loading.code import NodeCode, import_again, in_place_of_loaded
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import Scenario, ScenarioError
@@ -49,12 +49,12 @@ class RecordedMeasuring(NamedTuple):
             seeds there. Their measures and nodes have fingerprints.
     """
 
-    measures: Sequence[type[Measure]]
+    measures: Sequence[AnyMeasure]
     sweep: str
     callers: frozenset[str]
 
     @classmethod
-    def of(cls, measures: Sequence[type[Measure]]) -> RecordedMeasuring:
+    def of(cls, measures: Sequence[AnyMeasure]) -> RecordedMeasuring:
         """Begin a sweep with these `measures`."""
         frames = walk_stack(sys._getframe())
         callers = frozenset(str(frame.f_globals.get("__name__")) for frame, _ in frames)
@@ -64,7 +64,7 @@ class RecordedMeasuring(NamedTuple):
         """Return the numbers of `run`, and the inputs that they may depend on."""
         release = {RELEASE: read_state(RELEASE)}
         if not _has_users_code(self.measures, run):
-            return measure_run(self.measures, run), release
+            return apply_measures(self.measures, run), release
         if (code := run.scenario.code) and (copy := self.renew(code)) is not code:
             with _lock, in_place_of_loaded(copy):
                 # `parse_scenario` would return its cached scenario, with the earlier code.
@@ -73,7 +73,7 @@ class RecordedMeasuring(NamedTuple):
         with _lock:
             recorder = self._process().recorder
         with recorder.recording():
-            numbers = measure_run(self.measures, run)
+            numbers = apply_measures(self.measures, run)
         return numbers, recorder.collect() | release
 
     def renew(self, code: NodeCode) -> NodeCode:
@@ -123,11 +123,11 @@ def _process_of(sweep: str, callers: frozenset[str], packages: frozenset[str]) -
     return _Process(InputRecorder(packages, callers))
 
 
-def _list_packages(measures: Iterable[type[Measure]]) -> frozenset[str]:
-    return frozenset(measure.__module__.partition(".")[0] for measure in measures) - {"ringscope"}
+def _list_packages(measures: Iterable[AnyMeasure]) -> frozenset[str]:
+    return frozenset(get_module(measure).partition(".")[0] for measure in measures) - {"ringscope"}
 
 
-def _has_users_code(measures: Iterable[type[Measure]], run: RunInputs) -> bool:
+def _has_users_code(measures: Iterable[AnyMeasure], run: RunInputs) -> bool:
     return bool(run.scenario.code or _list_packages(measures))
 
 

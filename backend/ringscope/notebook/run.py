@@ -19,11 +19,12 @@ __lazy_modules__ = [
 ]
 
 import logging
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import closing, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import cache, cached_property, partial
 from html import escape
+from itertools import chain
 from operator import index
 from os import PathLike
 from pathlib import Path
@@ -34,8 +35,14 @@ import msgspec
 from ringscope.analysis.exports.as_test.writer import NoTestError, write_test
 from ringscope.analysis.exports.formats import FORMATS
 from ringscope.analysis.exports.run_folder import write_run
-from ringscope.analysis.exports.tables import MESSAGES, OPERATIONS, SERIES
-from ringscope.analysis.exports.tables import RunTable as Rows
+from ringscope.analysis.exports.tables import (
+    MESSAGES,
+    OPERATIONS,
+    SERIES,
+    TableRow,
+    tabulate_operations,
+    tabulate_series,
+)
 from ringscope.analysis.runs.engine import RunEngine, is_graded_live
 from ringscope.analysis.runs.saved_page import SaveError, whole_page
 from ringscope.analysis.why.check import explain_check
@@ -248,6 +255,10 @@ class Run:
     """
 
     scenario: Scenario
+    #: In a sweep, it returns the events of the simulation that all measures of the run share.
+    _shared_events: Callable[[], Sequence[AnyEvent]] | None = field(
+        default=None, init=False, compare=False
+    )
 
     def __post_init__(self) -> None:
         check_is_scenario(self.scenario)
@@ -368,7 +379,7 @@ class Run:
 
         `ended` is missing for an operation that was still pending when the run ended.
         """
-        return self._table(OPERATIONS)
+        return table(OPERATIONS.columns, self._operation_rows)
 
     @property
     def messages(self) -> Any:
@@ -376,7 +387,8 @@ class Run:
 
         Pass a message's `id` to `why` for an explanation.
         """
-        return self._table(MESSAGES)
+        batches = MESSAGES.rows(self._rerun, range(self.scenario.ticks))
+        return table(MESSAGES.columns, chain.from_iterable(batches))
 
     @property
     def series(self) -> Any:
@@ -384,7 +396,7 @@ class Run:
 
         `ringscope.checking.history.run_history.Series` describes the columns.
         """
-        return self._table(SERIES)
+        return table(SERIES.columns, self._series_rows)
 
     @property
     def attributes(self) -> Any:
@@ -472,11 +484,20 @@ class Run:
         has_passed = all(check.passed or not check.applies for check in checks)
         return with_advice(summary, [] if has_passed else [self._inputs])
 
-    def _table(self, rows: Rows) -> Any:
-        batches = rows.rows(self._rerun, range(self.scenario.ticks))
-        return table(rows.columns, (row for batch in batches for row in batch))
+    # We cache the rows and not the tables, because a user may change a table.
+    @cached_property
+    def _operation_rows(self) -> list[TableRow]:
+        batches = tabulate_operations(self._events(), range(self.scenario.ticks))
+        return list(chain.from_iterable(batches))
+
+    @cached_property
+    def _series_rows(self) -> list[TableRow]:
+        batches = tabulate_series(self.scenario, self._events(), range(self.scenario.ticks))
+        return list(chain.from_iterable(batches))
 
     def _events(self) -> Iterator[AnyEvent]:
+        if self._shared_events:
+            return iter(self._shared_events())
         return (event for tick in self._rerun.ticks() for event in tick.events)
 
     def _checks(self) -> list[Check]:

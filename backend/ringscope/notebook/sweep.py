@@ -15,19 +15,14 @@ from itertools import groupby
 from numbers import Integral
 from os import PathLike, urandom
 from time import process_time
-from typing import Any, cast
+from typing import Any
 
-from ringscope.analysis.runs.sweep import (
-    combinations,
-    measure_run,
-    merge_columns,
-    note_empty,
-    note_varied,
-)
+from ringscope.analysis.runs.sweep import combinations, merge_columns, note_empty, note_varied
 from ringscope.checking.history.measures import Measure, Numbers
 from ringscope.notebook.errors import briefly, check_executor, check_types
 from ringscope.notebook.fingerprint import fingerprint
 from ringscope.notebook.loading import Loaded
+from ringscope.notebook.measuring import FAILED_RUN, AnyMeasure, apply_measures, is_shipped
 from ringscope.notebook.progress import ProgressLine
 from ringscope.notebook.resuming import RecordedMeasuring, ResumeFile
 from ringscope.notebook.run import ScenarioSource, load_quietly
@@ -67,7 +62,7 @@ DEFAULT_SEEDS = range(1, 101)
 
 def sweep(
     scenario: ScenarioSource,
-    *measures: type[Measure] | str,
+    *measures: AnyMeasure | str,
     seeds: Iterable[int] | str = DEFAULT_SEEDS,
     executor: Executor | None = None,
     resume: PathLike[str] | str | None = None,
@@ -80,7 +75,8 @@ def sweep(
 
     Args:
         scenario: The scenario or node to run, in any form that `load` accepts.
-        *measures: What to measure, as `Measure` classes or names from `rs.measures`.
+        *measures: What to measure: `Measure` classes, names from `rs.measures`, or functions from
+            a `Run` to a dict of columns, as in `lambda run: {"worst": run.series.missing.max()}`.
         seeds: The seeds, as numbers or as a string such as `"1-20"`. The default is 1 to 100.
             Alternatively, pass one or several seeds as `seed`, like any other setting.
         executor: A `concurrent.futures` executor, such as `client.get_executor()` for a Dask
@@ -134,21 +130,17 @@ class SweepStopped(KeyboardInterrupt):
         self.rows = rows
 
 
-def _read_measure(given: object) -> type[Measure]:
-    # We also accept a function that returns a measure, and any class with the same methods.
-    if callable(given) and hasattr(given, "__name__"):
-        return cast(type[Measure], given)
+def _read_measure(given: object) -> AnyMeasure:
+    if callable(given):  # A class need not derive from `Measure`, if it has the same methods.
+        return given
     if not isinstance(given, str):
-        raise brief(TypeError(f"a measure must be a subclass of rs.Measure, found {given!r}"))
-    known = {cls.__name__: cls for cls in Measure.__subclasses__() if _is_shipped(cls)}
+        expected = "a subclass of rs.Measure, or a function from a run to a dict"
+        raise brief(TypeError(f"a measure must be {expected}, found {given!r}"))
+    known = {cls.__name__: cls for cls in Measure.__subclasses__() if is_shipped(cls)}
     try:
         return known[read_choice(given, sorted(known))]
     except UnreadableError as error:
         raise ScenarioError(f"a measure {error}") from None
-
-
-def _is_shipped(measure: type[Measure]) -> bool:
-    return measure.__module__ == Measure.__module__
 
 
 def read_seeds(seeds: Iterable[int] | str) -> list[int]:
@@ -192,7 +184,7 @@ def _warn_of_unusual_seeds(seeds: Sequence[int]) -> None:
 
 def sweep_rows(
     scenario: ScenarioSource | RunName,
-    measures: Sequence[type[Measure]],
+    measures: Sequence[AnyMeasure],
     seeds: Iterable[int] | str,
     values: Mapping[str, object],
     share: Mapper | None = None,
@@ -203,7 +195,7 @@ def sweep_rows(
     `share` may work in parallel. With None, this machine is used. Raises `SweepStopped` on Ctrl-C.
     """
     share = share or _make_mapper(None, measures, is_resumed=resume is not None)
-    measures = list(dict.fromkeys(measures))
+    measures = list({id(measure): measure for measure in measures}.values())  # Not all have a hash.
     measuring = None if resume is None else RecordedMeasuring.of(measures)
     plan = _Plan(scenario, seeds, values, measuring)
     runs = {run.run_id: run for run in plan.runs}
@@ -221,15 +213,21 @@ def sweep_rows(
                 results[run] = numbers
     except KeyboardInterrupt:
         raise SweepStopped(*plan.tabulate(results)) from None
+    except Exception as error:
+        if failed := getattr(error, FAILED_RUN, None):
+            names, rows = plan.tabulate({failed: {}})
+            arguments = (f"{name}={value!r}" for name, value in zip(names, rows[0], strict=True))
+            error.add_note(f"in the run with {', '.join(arguments)}")
+        raise
     for note in note_empty(measures, [results[run.run_id] for run in plan.runs]):
         logging.getLogger("ringscope").warning("%s", note)
     return plan.tabulate(results)
 
 
 def _measure_all(
-    runs: Mapping[str, RunInputs], share: Mapper, measures: Sequence[type[Measure]]
+    runs: Mapping[str, RunInputs], share: Mapper, measures: Sequence[AnyMeasure]
 ) -> Generator[tuple[str, Numbers]]:
-    with closing(share(partial(measure_run, measures), list(runs.values()))) as measured:
+    with closing(share(partial(apply_measures, measures), list(runs.values()))) as measured:
         yield from zip(runs, measured, strict=True)
 
 
@@ -425,12 +423,12 @@ def map_on_demand[Item, Result](
 
 
 def _make_mapper(
-    executor: Executor | None, measures: Sequence[type[Measure]], *, is_resumed: bool
+    executor: Executor | None, measures: Sequence[AnyMeasure], *, is_resumed: bool
 ) -> Mapper:
     if is_resumed:
         # Earlier workers may have other modules, variables and cached files than new ones.
         return partial(map_on, executor, code=urandom(8).hex())
-    fingerprints = [fingerprint(measure) for measure in measures if not _is_shipped(measure)]
+    fingerprints = [fingerprint(measure) for measure in measures if not is_shipped(measure)]
     return partial(map_on, executor, code=" ".join(fingerprints))
 
 

@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 import ringscope as rs
-from ringscope.checking.history.measures import _Versions
+from ringscope.checking.history.write_order import VersionOrder
 from ringscope.events import CopyStored, OperationEnded
 from ringscope.peers.store.messages import make_repair_version
 
@@ -161,7 +161,7 @@ def test_a_round_trip_to_many_peers_is_two_hops(node, hops) -> None:
 
 
 def test_value_of_a_late_repair_counts_as_older_than_the_confirmed_write() -> None:
-    versions, repair = _Versions(), make_repair_version((30, 2, 1), 34, 3)
+    versions, repair = VersionOrder(), make_repair_version((30, 2, 1), 34, 3)
     versions.on_event(CopyStored(40, 1, "tea", "new", (37, 2, 1), "write"))
     versions.on_event(CopyStored(40, 3, "tea", "old", repair, "repair"))
     versions.on_event(OperationEnded(41, 2, "update", "tea", "new", 1, "success", 2, 2))

@@ -13,8 +13,9 @@ from ringscope.checking.history.message_tracker import (
 from ringscope.checking.history.operations import OperationTracker, OperationView
 from ringscope.checking.history.run_history import HistoryBuilder
 from ringscope.emulnet.effect import LOST
-from ringscope.events import MessagesSent, OperationEnded
+from ringscope.events import AnyEvent, MessagesSent, OperationEnded, TickEnded
 from ringscope.simulation.rerun import Rerun
+from ringscope.simulation.scenario import Scenario
 
 #: A spreadsheet treats a cell as a formula if it starts with one of these characters.
 _FORMULA_PREFIXES = ("=", "+", "-", "@", "\t", "\r")
@@ -67,20 +68,31 @@ def _messages(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
     yield [row(message, "under way", None) for message in tracker.in_flight.values()]
 
 
+def _events_until(rerun: Rerun, tick: int) -> Iterator[AnyEvent]:
+    for computed in rerun.ticks(tick):
+        yield from computed.events
+
+
 def _operations(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
+    return tabulate_operations(_events_until(rerun, span.stop), span)
+
+
+def tabulate_operations(events: Iterable[AnyEvent], span: range) -> Iterator[list[TableRow]]:
     """Yield batches of table rows, with one row for each client operation that ends in `span`.
 
-    The operations that are still running at the end of `span` come last.
+    `events` are those of all ticks up to the end of `span`. The operations that are still running
+    then come last.
     """
     tracker = OperationTracker()
-    for tick in rerun.ticks(span.stop):
-        ended = []
-        for event in tick.events:
-            tracker.on_event(event)
-            if isinstance(event, OperationEnded):
-                ended.append(tracker.take(event.transaction))
-        if tick.number in span:
-            yield list(map(_operation, ended))
+    ended = []
+    for event in events:
+        tracker.on_event(event)
+        if isinstance(event, OperationEnded):
+            ended.append(tracker.take(event.transaction))
+        elif isinstance(event, TickEnded):
+            if event.tick in span:
+                yield list(map(_operation, ended))
+            ended = []
     yield list(map(_operation, tracker.operations.values()))
 
 
@@ -98,14 +110,23 @@ def _operation(operation: OperationView) -> TableRow:
 
 
 def _series(rerun: Rerun, span: range) -> Iterator[list[TableRow]]:
-    """Yield a table row for each tick in `span`, with counts of messages, live peers and more."""
-    builder = HistoryBuilder(rerun.scenario.placement)
-    for tick in rerun.ticks(span.stop):
-        for event in tick.events:
-            builder.on_event(event)
-        series = builder.changes().series
-        if tick.number in span:
-            yield [(tick.number, *(getattr(series, name)[0] for name in SERIES.columns[1:]))]
+    return tabulate_series(rerun.scenario, _events_until(rerun, span.stop), span)
+
+
+def tabulate_series(
+    scenario: Scenario, events: Iterable[AnyEvent], span: range
+) -> Iterator[list[TableRow]]:
+    """Yield a table row for each tick in `span`, with counts of messages, live peers and more.
+
+    `events` are those of all ticks up to the end of `span`.
+    """
+    builder = HistoryBuilder(scenario.placement)
+    for event in events:
+        builder.on_event(event)
+        if isinstance(event, TickEnded):
+            series = builder.changes().series
+            if event.tick in span:
+                yield [(event.tick, *(getattr(series, name)[0] for name in SERIES.columns[1:]))]
 
 
 MESSAGES = RunTable(

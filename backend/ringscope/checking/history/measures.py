@@ -4,25 +4,33 @@ A sweep runs many seeds and settings, and puts these numbers in a table. `ringsc
 shows how to write a measure in a notebook.
 """
 
+__lazy_modules__ = [
+    "ringscope.checking.history.answers",
+    "ringscope.checking.history.message_chains",
+    "ringscope.checking.history.shortages",
+    "ringscope.checking.history.write_order",
+]
+
 import json
-from collections import Counter, defaultdict
+from collections import Counter
 from collections.abc import Iterable, Mapping
+from functools import partial
 from typing import Any, ClassVar
 
 import numpy as np
 
-from ringscope.actions.operations import OPERATIONS
+from ringscope.checking.history.answers import AnswerCounter
 from ringscope.checking.history.copies import CopyTracker
 from ringscope.checking.history.membership_matrix import MembershipMatrix
+from ringscope.checking.history.message_chains import ChainTracker
+from ringscope.checking.history.shortages import ShortageTracker
+from ringscope.checking.history.write_order import IntervalOrder, VersionOrder
 from ringscope.events import (
     AnyEvent,
     BytesSent,
-    CopyStored,
     MembersJoined,
     MembersRemoved,
     MembersSuspected,
-    MessagesHeld,
-    MessagesReleased,
     MessagesSent,
     OperationEnded,
     OperationStarted,
@@ -33,8 +41,8 @@ from ringscope.events import (
 )
 from ringscope.peers.membership.registry import PROTOCOLS
 from ringscope.peers.python.values import as_text
-from ringscope.peers.store.messages import Version, is_repair_version
-from ringscope.simulation.scenario import Scenario
+from ringscope.simulation.scenario import Scenario, ScenarioError
+from ringscope.support.intake.values import UnreadableError, read_whole
 from ringscope.support.user_classes import is_deferred, never_runs, own_copies, own_members
 from ringscope.workloads.shipped import LinKv
 
@@ -410,67 +418,15 @@ class hops(Measure):
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
-        #: For each running operation, the length of the longest chain that has reached each peer.
-        self._reached: dict[int, Counter[int]] = {}
-        #: Maps (send tick, message number) to (operation, target, chain length) while in flight.
-        self._sent: dict[tuple[int, int], tuple[int, int, int]] = {}
-        self._due: dict[int, set[tuple[int, int]]] = defaultdict(set)
-        # These events are processed at the end of the tick, after its arrivals.
-        self._events: list[MessagesSent | OperationEnded] = []
-        self._down: set[int] = set()
-        self._lengths: list[int] = []
-        self._has_lineage = False
+        self._chains = ChainTracker()
 
     def on_event(self, event: AnyEvent) -> None:
         """Track the messages that belong to client operations."""
-        match event:
-            case OperationStarted():
-                self._reached[event.transaction] = Counter()
-            case MessagesSent(layer="store") | OperationEnded():
-                self._events.append(event)
-            case MessagesHeld(layer="store"):
-                self._due[event.tick] -= set(zip(event.ticks, event.numbers, strict=True))
-            case MessagesReleased(layer="store"):
-                self._due[event.tick] |= set(zip(event.ticks, event.numbers, strict=True))
-            case PeerStarted():
-                self._down.discard(event.peer)
-            case PeerFailed() | PeerLeft():
-                self._down.add(event.peer)
-            case TickEnded():
-                self._end_tick(event.tick)
-            case _:
-                pass
-
-    def _end_tick(self, now: int) -> None:
-        for message in self._due.pop(now, set()) & self._sent.keys():
-            operation, peer, length = self._sent.pop(message)
-            if (reached := self._reached.get(operation)) is not None and peer not in self._down:
-                reached[peer] = max(reached[peer], length)
-        for event in self._events:
-            if isinstance(event, MessagesSent):
-                self._send(event)
-                continue
-            reached = self._reached.pop(event.transaction)
-            if event.outcome in ("success", "failure"):
-                self._lengths.append(max(reached.values(), default=0))
-        self._events.clear()
-
-    def _send(self, event: MessagesSent) -> None:
-        self._has_lineage = self._has_lineage or any(event.transactions)
-        for number, operation in enumerate(event.transactions):
-            if operation in self._reached:
-                source = event.sources[number]
-                target = event.targets[number]
-                length = self._reached[operation][source]
-                if source != target:
-                    length += 1
-                self._sent[event.tick, number] = operation, target, length
-                if event.arrivals[number] > 0:
-                    self._due[event.arrivals[number]].add((event.tick, number))
+        self._chains.on_event(event)
 
     def result(self) -> Numbers:
         """Return the mean and the maximum number of hops per answered operation."""
-        lengths = self._lengths if self._has_lineage else []
+        lengths = self._chains.lengths if self._chains.has_lineage else []
         return {"hops": _mean(lengths), "most_hops": max(lengths, default=None)}
 
 
@@ -488,7 +444,8 @@ class staleness(Measure):
 
     def __init__(self, scenario: Scenario) -> None:
         super().__init__(scenario)
-        self._writes = _Versions() if scenario.capabilities.has_versions else _Intervals(scenario)
+        has_versions = scenario.capabilities.has_versions
+        self._writes = VersionOrder() if has_versions else IntervalOrder(scenario)
         self._applies = scenario.workload is None or issubclass(scenario.workload.cls, LinKv)
         self._expected: dict[int, Any] = {}  # The newest acknowledged write when each read began.
         self._reads = self._stale = 0
@@ -521,76 +478,86 @@ class staleness(Measure):
         return counts if self._applies else dict.fromkeys(counts)
 
 
-class _Versions:
-    """Orders writes by version. `confirmed` maps each key to its newest acknowledged version."""
+class availability(Measure):
+    """Measures the share of client operations that get an answer.
 
-    def __init__(self) -> None:
-        self.confirmed: dict[str, Version] = {}
-        self._written: dict[int, Version] = {}  # by transaction
-        self._newest: dict[tuple[str, str | None], Version] = {}  # by key and value
+    `availability(since=100)` counts only the operations that start from tick 100 on.
 
-    def on_event(self, event: AnyEvent) -> None:
-        match event:
-            case CopyStored(key=key, value=value, version=version):
-                # A repair's version carries the transaction number of another value.
-                if not is_repair_version(version):
-                    self._written[version[1]] = version
-                self._newest[key, value] = max(version, self._newest.get((key, value), version))
-            # An update that a later write overtook is stored nowhere. The later write represents
-            # it.
-            case OperationEnded(key=key, outcome="success") if event.transaction in self._written:
-                version = self._written[event.transaction]
-                self.confirmed[key] = max(version, self.confirmed.get(key, version))
-            case _:
-                pass
-
-    def is_older(self, key: str, value: str | None, confirmed: Version) -> bool:
-        return self._newest.get((key, value), (0, 0, 0)) < confirmed
-
-
-class _Intervals:
-    """Orders writes by when they began and ended, for peers whose values have no version numbers.
-
-    Time is measured in operation numbers, which increase as operations begin. `confirmed` maps each
-    key to the number of its latest acknowledged write.
+    availability: The share of operations that succeeded or were refused, from 0 to 1. The others
+    timed out, lost their coordinator, or could not start. A "fail" that C++ logs for missing
+    replicas is a timeout.
+    undecided: The number of operations that the share leaves out. Either the run ended before
+    their timeout, or the log of C++ does not show whether they were refused.
     """
 
-    def __init__(self, scenario: Scenario) -> None:
-        self.confirmed: dict[str, int] = {}
-        self._workload = scenario.workload
-        self._latest = 0
-        self._values: dict[int, str | None] = {}  # by transaction
-        #: For each (key, value), the end time of each write of that value. A write that timed out
-        #: keeps an infinite end time, because it may still take effect.
-        self._ends: dict[tuple[str, str | None], dict[int, float]] = defaultdict(dict)
+    why_empty = _empty_because("no counted operation was answered or timed out", "availability")
+
+    def __new__(cls, scenario: Scenario | None = None, *, since: int = 0) -> Any:
+        """Without a `scenario`, return a measure for `rs.sweep` that begins at the tick `since`."""
+        if isinstance(scenario, Scenario):
+            return super().__new__(cls)
+        if scenario is not None:
+            raise ScenarioError("pass the first tick by name, as in availability(since=100)")
+        try:
+            return partial(cls, since=read_whole(str(since), 0))
+        except UnreadableError as error:
+            raise ScenarioError(f"the tick since= {error}") from None
+
+    def __init__(self, scenario: Scenario, *, since: int = 0) -> None:
+        super().__init__(scenario)
+        self._counter = AnswerCounter(scenario, since)
 
     def on_event(self, event: AnyEvent) -> None:
-        match event:
-            case OperationStarted(key=key, transaction=number):
-                self._latest = number
-                if event.writes:
-                    value = self._values[number] = self._written(event)
-                    self._ends[key, value][number] = np.inf
-            case OperationEnded(key=key, transaction=number) if number in self._values:
-                ends = self._ends[key, self._values.pop(number)]
-                if event.outcome == "success":
-                    ends[number] = self._latest
-                    self.confirmed[key] = max(number, self.confirmed.get(key, 0))
-                elif event.outcome == "failure":
-                    del ends[number]
-            case _:
-                pass
+        """Count the operations and their answers."""
+        self._counter.on_event(event)
 
-    def is_older(self, key: str, value: str | None, confirmed: int) -> bool:
-        ends = self._ends[key, value].values()
-        # "Missing" (None) is the initial state of a key, so it can be stale. A value that no client
-        # wrote cannot be stale.
-        return (value is None or bool(ends)) and all(end < confirmed for end in ends)
+    def result(self) -> Numbers:
+        """Return the share of answered operations, and the number of undecided ones."""
+        decided = self._counter.count_decided()
+        share = self._counter.answered / decided if decided else None
+        return {"availability": share, "undecided": self._counter.count_undecided()}
 
-    def _written(self, write: OperationStarted) -> str | None:
-        if self._workload:
-            return self._workload.written(write.kind, write.operands)
-        return write.value if OPERATIONS[write.kind].stores else None
+
+class recovery(Measure):
+    """Measures how many ticks the store needs to replace the copies of peers that crash or leave.
+
+    A key needs `REPLICAS` copies of the value that was newest at the crash, or of a later one.
+    Deleted keys need none. With too few peers left, the keys do not recover.
+
+    recovery: The ticks from a crash until every key has its copies again. Further crashes in that
+    time prolong it, and of several such times the longest counts. It is None if no peer went down
+    after the first write, or if a key has not recovered. A mean skips those runs, so show
+    `unrecovered` beside it.
+    unrecovered: The number of keys that did not get their copies back, including the lost ones.
+    lost_keys: The number of keys whose confirmed value disappeared from all running peers. A
+    restart with the disk can bring the value back, but a client's new write cannot.
+    """
+
+    why_empty = _empty_because(
+        "in no run did a peer go down and all keys get their copies back", "recovery"
+    ) + _empty_because(
+        "no key was written, or the peers keep their copies where Ringscope cannot see them",
+        "unrecovered", "lost_keys",
+    )  # fmt: skip
+
+    def __init__(self, scenario: Scenario) -> None:
+        super().__init__(scenario)
+        self._shortages = ShortageTracker(scenario)
+
+    def on_event(self, event: AnyEvent) -> None:
+        """Track the copies of the written keys."""
+        self._shortages.on_event(event)
+
+    def result(self) -> Numbers:
+        """Return the time to recover, and the numbers of unrecovered and lost keys."""
+        shortages = self._shortages
+        unrecovered = len(shortages.list_unrecovered())
+        numbers = {
+            "recovery": None if unrecovered else shortages.longest,
+            "unrecovered": unrecovered,
+            "lost_keys": len(shortages.list_lost()),
+        }
+        return numbers if shortages.can_count else dict.fromkeys(numbers)
 
 
 def _mean(values: Iterable[int]) -> float | None:
