@@ -43,6 +43,32 @@ MAX_CHECKPOINT_BYTES = 128_000_000
 CHECKPOINT_INTERVAL = 25
 
 
+class Checkpoint:
+    """The saved state of a cluster whose peers can be copied.
+
+    Attributes:
+        size: The size of the state in bytes, without the shared `Cluster.INPUTS`.
+    """
+
+    def __init__(self, cluster: Cluster) -> None:
+        self._inputs = {name: vars(cluster).pop(name) for name in Cluster.INPUTS}
+        try:
+            self._state = pickle.dumps(cluster, pickle.HIGHEST_PROTOCOL)
+        finally:
+            vars(cluster).update(self._inputs)
+        self.size = len(self._state)
+
+    def restore(self, inputs_of: Cluster | None = None) -> Cluster:
+        """Return a new cluster in this state.
+
+        It continues with the actions of the cluster `inputs_of`, or else with its own.
+        """
+        cluster: Cluster = pickle.loads(self._state)
+        inputs = self._inputs if inputs_of is None else vars(inputs_of)
+        vars(cluster).update({name: inputs[name] for name in Cluster.INPUTS})
+        return cluster
+
+
 class Checkpoints:
     """Saved states of a cluster, so that rewinding has to recompute only a few ticks.
 
@@ -53,8 +79,7 @@ class Checkpoints:
     def __init__(self, max_bytes: int = MAX_CHECKPOINT_BYTES) -> None:
         self._max_bytes = max_bytes
         self._interval = CHECKPOINT_INTERVAL
-        # Maps a tick to the pickled cluster and its shared `Cluster.INPUTS`.
-        self._kept: dict[int, tuple[bytes, dict[str, object]]] = {}
+        self._kept: dict[int, Checkpoint] = {}  # by tick
 
     def save(self, cluster: Cluster) -> None:
         """Save the state of `cluster` if a checkpoint is due and its peers can be copied."""
@@ -63,12 +88,8 @@ class Checkpoints:
             return
         if tick == 0 or tick % self._interval or tick in self._kept:
             return
-        inputs = {name: vars(cluster).pop(name) for name in Cluster.INPUTS}
-        try:
-            self._kept[tick] = pickle.dumps(cluster, pickle.HIGHEST_PROTOCOL), inputs
-        finally:
-            vars(cluster).update(inputs)
-        while sum(len(state) for state, _ in self._kept.values()) > self._max_bytes:
+        self._kept[tick] = Checkpoint(cluster)
+        while sum(state.size for state in self._kept.values()) > self._max_bytes:
             self._interval *= 2
             self._kept = {t: state for t, state in self._kept.items() if t % self._interval == 0}
 
@@ -78,7 +99,4 @@ class Checkpoints:
 
     def restore(self, tick: int) -> Cluster:
         """Return a new cluster in the state saved at `tick`."""
-        state, inputs = self._kept[tick]
-        cluster: Cluster = pickle.loads(state)
-        vars(cluster).update(inputs)
-        return cluster
+        return self._kept[tick].restore()

@@ -9,13 +9,15 @@ from collections import defaultdict
 from collections.abc import Callable, Collection, Hashable, Sequence
 from contextlib import closing
 from functools import partial
+from typing import NamedTuple
 
 from ringscope.actions.action import Action
-from ringscope.checking.audit.experiments import Experiments, Steps, advance
+from ringscope.checking.audit.experiments import Experiments, Steps, advance, as_part
 from ringscope.checking.audit.final_reads import lengthen
 from ringscope.checking.audit.key_audit import Audit, run_audit
 from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.run_blame import RunBlame
+from ringscope.checking.audit.saved_states import SavedStates
 from ringscope.checking.audit.unanswered import Limit, Unanswered
 from ringscope.checking.properties import (
     PropertyChange,
@@ -26,7 +28,7 @@ from ringscope.checking.properties import (
 from ringscope.events import AnyEvent, OperationEnded
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.fault import Fault
-from ringscope.simulation.observed_run import EventDispatcher
+from ringscope.simulation.observed_run import EventDispatcher, EventObserver
 from ringscope.simulation.scenario import Scenario
 from ringscope.simulation.silence import NoReplyReason, explain_silence
 from ringscope.support.phrasing import peer_set
@@ -34,6 +36,14 @@ from ringscope.support.phrasing import peer_set
 #: Each control keeps the events of a whole run, so only the latest ones stay in memory.
 _MAX_KEPT_CONTROLS = 12
 _MIN_CONTROL_TICKS = 64
+
+
+class _Watchers(NamedTuple):
+    """The `observers` of a control, with the `record` and the property `changes` that they fill."""
+
+    observers: Sequence[EventObserver]
+    record: RunRecord
+    changes: Sequence[PropertyChange]
 
 
 class CheckedRun:
@@ -62,6 +72,9 @@ class CheckedRun:
         self._experiments = experiments
         self._without = without
         self._original = original
+        # A control's copies have the same past as the original's, up to its first missing fault.
+        self._copies: SavedStates = original._copies if original else SavedStates(record.injected)
+        self._control_states = SavedStates(record.injected)
         self._controls: dict[Hashable, None] = {}  # The last used name comes last.
         self._changes_by_name: dict[str, list[PropertyChange]] = defaultdict(list)
         self._first_violations: dict[str, PropertyChange] = {}
@@ -96,12 +109,13 @@ class CheckedRun:
 
         `spare` is a lengthened cluster at that tick that may be used up, which saves a replay.
         """
-        start = partial(run_audit, self.record, tick, lambda: spare or self._new_copy())
+        save = partial(self._copies.save, without=self._without)
+        start = partial(run_audit, self.record, tick, lambda: spare or self._new_copy(tick), save)
         return self._experiments.get(("audit", tick, self._without), start)
 
     def measure_limit(self, timeout: Unanswered) -> Limit | None:
         """Return why the built-in store's replicas did not reply, or None if that is not known."""
-        start = partial(measure_limit, timeout, self._new_copy)
+        start = partial(measure_limit, timeout, partial(self._new_copy, timeout.operation.tick))
         return self._experiments.get(("limit", timeout.operation.transaction, self._without), start)
 
     def find_late_answer(self, transaction: int, tick: int) -> OperationEnded | None:
@@ -119,7 +133,7 @@ class CheckedRun:
             all_ends = (event for event in events if type(event) is OperationEnded)
             ends.extend(end for end in all_ends if end.transaction == transaction)
 
-        with closing(self._new_copy()) as copy:
+        with closing(self._new_copy(0)) as copy:
             copy.hosting.await_slow_answers()
             yield from advance(copy, tick, collect)
             while not (ends or copy.finished):
@@ -144,10 +158,13 @@ class CheckedRun:
         """Return this run without `faults`, computed for at least `tick` ticks."""
         if self._original:
             return self._original.control(self._without.union(faults), tick)
-        # The page asks at every tick, so a control runs up to a quarter further than needed.
-        stride = max(_MIN_CONTROL_TICKS, 2 ** tick.bit_length() // 8)
-        until = min(tick + -tick % stride, self.scenario.ticks)
         without = frozenset(faults)
+        new_ticks = tick
+        if self.scenario.capabilities.can_be_copied:
+            new_ticks -= max((fault.tick for fault in without if fault.tick < tick), default=0)
+        # The page asks at every tick, so a control computes up to a quarter more than needed.
+        stride = max(_MIN_CONTROL_TICKS, 2 ** new_ticks.bit_length() // 8)
+        until = min(tick + -tick % stride, self.scenario.ticks)
         name = "control", without, until, count_before(self.record.injected, until)
         self._controls.pop(name, None)
         self._controls[name] = None
@@ -158,17 +175,35 @@ class CheckedRun:
         return self._experiments.get(name, partial(self._run_control, without, until))
 
     def _run_control(self, without: frozenset[Action], until: int) -> "Steps[CheckedRun]":
-        record = RunRecord(self.scenario, is_course_test=self.record.is_course_test)
-        control = CheckedRun(record, self._experiments, without, self)
-        monitor, observers = new_monitor(self.scenario)
-        control.changes = monitor.changes
-        dispatcher = EventDispatcher([*observers, *record.observers])
-        with closing(self._new_cluster(self.scenario, without)) as cluster:
+        # The control of the next episode has our past up to our first missing fault. A control that
+        # also leaves out a later fault has it up to our last one.
+        ticks = [fault.tick for fault in without if fault.tick < until]
+        stops = sorted({min(ticks, default=0), max(ticks, default=0)})
+        new = self._new_cluster(self.scenario, without)
+        cluster, watchers = self._control_states.resume(new, without, stops[-1])
+        watchers = watchers or self._new_watchers()
+        dispatcher = EventDispatcher(watchers.observers)
+        with closing(cluster):
+            for stop in stops:
+                if cluster.tick < stop:
+                    steps = advance(cluster, stop, dispatcher.dispatch)
+                    yield from as_part(steps, 0.0, stop / until)
+                    self._control_states.save(cluster, without, watchers)
             yield from advance(cluster, until, dispatcher.dispatch)
+        control = CheckedRun(watchers.record, self._experiments, without, self)
+        control.changes = watchers.changes
         return control
 
-    def _new_copy(self) -> Cluster:
-        return self._new_cluster(lengthen(self.scenario), self._without)
+    def _new_watchers(self) -> _Watchers:
+        record = RunRecord(self.scenario, is_course_test=self.record.is_course_test)
+        monitor, observers = new_monitor(self.scenario)
+        return _Watchers([*observers, *record.observers], record, monitor.changes)
+
+    def _new_copy(self, tick: int) -> Cluster:
+        """Return a lengthened cluster of this run, at `tick` or earlier."""
+        new = self._new_cluster(lengthen(self.scenario), self._without)
+        copy, _ = self._copies.resume(new, self._without, tick)
+        return copy
 
     def _new_cluster(self, scenario: Scenario, without: frozenset[Action]) -> Cluster:
         injected = self.record.injected

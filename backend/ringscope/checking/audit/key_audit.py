@@ -87,10 +87,17 @@ def list_misread_keys(audit: Audit, record: RunRecord) -> Iterator[MisreadKey]:
             yield MisreadKey(key, state, position, audit.tick - 1)
 
 
-def run_audit(record: RunRecord, tick: int, new_copy: Callable[[], Cluster]) -> Steps[Audit]:
+def run_audit(
+    record: RunRecord,
+    tick: int,
+    new_copy: Callable[[], Cluster],
+    save: Callable[[Cluster], None] = lambda copy: None,
+) -> Steps[Audit]:
     """Audit the run of `record` after `tick` ticks.
 
-    `new_copy` returns a lengthened cluster of that run, at `tick` or at its start.
+    Args:
+        new_copy: Returns a lengthened cluster of that run, at `tick` or earlier.
+        save: Called with that cluster if it had to be advanced, when it has reached `tick`.
     """
     keys = list_written_keys(record, tick)
     unread = Audit(tick, KeyCounts(unchecked=len(keys)))
@@ -102,6 +109,7 @@ def run_audit(record: RunRecord, tick: int, new_copy: Callable[[], Cluster]) -> 
             if not is_same:
                 doubt = "the keys were not checked, because the code does not repeat its answers."
                 return unread._replace(doubt=Doubt(doubt))
+            save(copy)
         final = FinalReads(copy, record, keys)
         yield from as_part(final.run(), 0.5, 0.9)
         errors = [event for event in final.events if type(event) is NodeFailed]
@@ -127,8 +135,9 @@ def _replay(copy: Cluster, record: RunRecord, tick: int) -> Steps[bool]:
     def collect(events: Sequence[AnyEvent]) -> None:
         repeated.extend(event for event in events if isinstance(event, OperationEvent))
 
+    first = count_before(record.operations, copy.tick)
     yield from advance(copy, tick, collect)
-    return repeated == record.operations[: count_before(record.operations, tick)]
+    return repeated == record.operations[first : count_before(record.operations, tick)]
 
 
 def _evaluate(

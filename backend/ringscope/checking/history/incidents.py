@@ -99,7 +99,7 @@ class IncidentTracker(Tracker):
             PeerStarted: self._peer_started,
             NodeFailed: self._node_failed,
             PeerFailed: self._peer_failed,
-            PeerLeaving: lambda event: self._begin("leaving", event.tick, event.peer),
+            PeerLeaving: self._peer_leaving,
             PeerLeft: self._peer_left,
             ActionApplied: self._action_applied,
         }
@@ -179,6 +179,9 @@ class IncidentTracker(Tracker):
         named = [action for action in due if getattr(action, "peer", None) == event.peer]
         if found := named or [action for action in due if not hasattr(action, "peer")]:
             self.all[-1].action = found[0]
+
+    def _peer_leaving(self, event: PeerLeaving) -> None:
+        self._begin("leaving", event.tick, event.peer)
 
     def _peer_left(self, event: PeerLeft) -> None:
         leaving = self.last(event.peer, event.tick, "leaving")

@@ -77,7 +77,7 @@ class MembershipMatrix:
         self._counts = (0, 0, 0)
         self._stale = False
         self._folds: dict[type[Any], Callable[[Any], None]] = {
-            RunStarted: lambda event: self._grow(event.peers),
+            RunStarted: self._run_started,
             PeerStarted: self._started,
             PeerLeaving: self._leaves,
             PeerFailed: self._down,
@@ -148,6 +148,9 @@ class MembershipMatrix:
                 larger = np.zeros((peers,) * known.ndim, known.dtype)
                 larger[tuple(slice(size) for size in known.shape)] = known
                 setattr(self, name, larger)
+
+    def _run_started(self, event: RunStarted) -> None:
+        self._grow(event.peers)
 
     def _started(self, event: PeerStarted) -> None:
         self._grow(event.peer)

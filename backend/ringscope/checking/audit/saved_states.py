@@ -1,0 +1,105 @@
+"""Let a copy of a run continue from the state that an earlier copy has saved.
+
+Every episode needs copies of the run, for its audit and for its control. If each copy began at
+tick 0, the time for a result would grow with the square of the number of faults.
+
+Only the built-in store can be saved (`Capabilities.can_be_copied`). Other copies begin at tick 0.
+"""
+
+import pickle
+from collections.abc import Collection, Sequence
+from io import BytesIO
+from typing import Any, NamedTuple
+
+from ringscope.actions.action import Action
+from ringscope.checking.audit.record import count_before
+from ringscope.checking.properties import PropertyChange
+from ringscope.checking.properties.single_copy import Call
+from ringscope.events import Event
+from ringscope.simulation.checkpoints import Checkpoint
+from ringscope.simulation.cluster import Cluster
+from ringscope.simulation.scenario import Scenario
+
+#: An episode saves up to four states, and needs only those of the episode before it.
+_MAX_STATES = 8
+#: A state has all member lists, which take about 20 MB in a group of this size.
+_MAX_SAVED_PEERS = 1_000
+#: These never change, and they are most of what an observer holds. So its copies share them.
+_SHARED_TYPES = Event, Action, Call, PropertyChange, Scenario
+
+
+class _Past(NamedTuple):
+    """Identifies the first `tick` ticks of a run. Two copies with equal pasts have equal states.
+
+    Attributes:
+        without: The actions before `tick` that the copy has left out.
+        injected: The number of injected actions before `tick`. A control may run ahead of a live
+            run, and so miss an action that is injected later.
+    """
+
+    tick: int
+    without: frozenset[Action]
+    injected: int
+
+
+class SavedStates:
+    """The most recently used states of copies of one run.
+
+    Args:
+        injected: The run's injected actions in order of time. The list may grow.
+    """
+
+    def __init__(self, injected: Sequence[Action]) -> None:
+        self._injected = injected
+        # The last used state comes last.
+        self._states: dict[_Past, tuple[Checkpoint, _SavedObservers]] = {}
+
+    def save(self, copy: Cluster, without: Collection[Action], observers: object = None) -> None:
+        """Save the state of `copy`, which leaves out the actions `without`, and its `observers`."""
+        if not copy.capabilities.can_be_copied or copy.size > _MAX_SAVED_PEERS:
+            return
+        past = self._describe_past(copy.tick, without)
+        if past not in self._states:
+            self._states[past] = Checkpoint(copy), _SavedObservers(observers)
+        if len(self._states) > _MAX_STATES:
+            del self._states[next(iter(self._states))]
+
+    def resume(self, new: Cluster, without: Collection[Action], tick: int) -> tuple[Cluster, Any]:
+        """Return the cluster `new` in its latest saved state up to `tick`, and its observers then.
+
+        `new` is at tick 0, and leaves out the actions `without`. If no state fits, the result is
+        `new` itself and None.
+        """
+        earlier = (past for past in self._states if past.tick <= tick)
+        fitting = [past for past in earlier if past == self._describe_past(past.tick, without)]
+        if not fitting:
+            return new, None
+        latest = max(fitting, key=lambda past: past.tick)
+        self._states[latest] = self._states.pop(latest)
+        checkpoint, observers = self._states[latest]
+        return checkpoint.restore(inputs_of=new), observers.restore()
+
+    def _describe_past(self, tick: int, without: Collection[Action]) -> _Past:
+        left_out = frozenset(action for action in without if action.tick < tick)
+        return _Past(tick, left_out, count_before(self._injected, tick))
+
+
+class _SavedObservers:
+    def __init__(self, observers: object) -> None:
+        self._shared: list[object] = []
+        file = BytesIO()
+        pickler = pickle.Pickler(file, pickle.HIGHEST_PROTOCOL)
+        pickler.persistent_id = self._share  # type: ignore[method-assign]
+        pickler.dump(observers)
+        self._state = file.getvalue()
+
+    def _share(self, value: object) -> int | None:
+        if not isinstance(value, _SHARED_TYPES):
+            return None
+        self._shared.append(value)
+        return len(self._shared) - 1
+
+    def restore(self) -> Any:
+        unpickler = pickle.Unpickler(BytesIO(self._state))
+        unpickler.persistent_load = self._shared.__getitem__  # type: ignore[method-assign]
+        return unpickler.load()
