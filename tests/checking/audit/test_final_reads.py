@@ -167,8 +167,8 @@ LOST = CheckedKey("tea", "lost", REFUSED[1])
 
 def blame(damaged, *parts, **options):
     run = MadeUpRun(*parts, **options)
-    examiner = DamageBlame(run.record, 100, scenario_of(options.get("node")))
-    finish(examiner.load(run.events))
+    later = [event for event in run.events if event.tick >= 100]
+    examiner = DamageBlame(run.record, 100, scenario_of(options.get("node")), later)
     worst = finish(examiner.find_worst(damaged))
     return worst.result, worst.limit.name if worst.limit else worst.guarantee, worst.key
 

@@ -10,6 +10,7 @@ from tests.checking.audit.stores import Broadcaster
 from ringscope.checking.audit.invented import list_invented_reads
 from ringscope.checking.audit.key_audit import Audit, _suspect_corrupt_copy
 from ringscope.checking.audit.key_states import _is_plainly_right, check_key
+from ringscope.checking.audit.known_answers import KnownAnswers
 from ringscope.checking.audit.report import KeyCounts
 from ringscope.checking.properties.property import DISTURBANCES
 from ringscope.events import OperationEnded
@@ -30,7 +31,8 @@ def refused(tick=100):
 
 def check(history, final):
     reads = [event for event in final if isinstance(event, OperationEnded)]
-    return check_key(scenario_of(), sorted(history + final, key=attrgetter("tick")), reads, [])
+    events = sorted(history + final, key=attrgetter("tick"))
+    return check_key(scenario_of(), events, reads, [], KnownAnswers(), 150)
 
 
 @pytest.mark.parametrize(
@@ -154,9 +156,8 @@ def test_a_counter_may_lose_an_addition_only_with_the_peer_that_confirmed_it(
 ):
     final = request(150, "read", answer=answer)
     faults = [event for event in events_of(*crashes) if type(event) in DISTURBANCES]
-    checked = check_key(
-        scenario_of("counter"), request(10, "add", ("5",), "null") + final, final[1:], faults
-    )
+    history = request(10, "add", ("5",), "null") + final
+    checked = check_key(scenario_of("counter"), history, final[1:], faults, KnownAnswers(), 150)
     assert (checked.state, checked.is_allowed) == (state, is_allowed)
 
 

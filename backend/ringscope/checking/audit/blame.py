@@ -192,7 +192,8 @@ def _check_again(
     Member lists and copies are still tracked from the original `events`, so that they stay correct.
     Both sequences must have the same length.
     """
-    monitor, observers = new_monitor(scenario)
+    # The deadlines of "replicas" depend on the ticks in which any property is checked.
+    monitor, observers = new_monitor(scenario, only=None if name == "replicas" else name)
     trackers = EventDispatcher(observers[:-1])
     properties = EventDispatcher([monitor])
     for event, seen in zip(events, shown, strict=True):

@@ -75,6 +75,8 @@ class CheckedRun:
         # A control's copies have the same past as the original's, up to its first missing fault.
         self._copies: SavedStates = original._copies if original else SavedStates(record.injected)
         self._control_states = SavedStates(record.injected)
+        # A cluster that only lends its actions to copies, by the number of injected actions.
+        self._unstarted: dict[int, Cluster] = {}
         self._controls: dict[Hashable, None] = {}  # The last used name comes last.
         self._changes_by_name: dict[str, list[PropertyChange]] = defaultdict(list)
         self._first_violations: dict[str, PropertyChange] = {}
@@ -179,9 +181,12 @@ class CheckedRun:
         # also leaves out a later fault has it up to our last one.
         ticks = [fault.tick for fault in without if fault.tick < until]
         stops = sorted({min(ticks, default=0), max(ticks, default=0)})
-        new = self._new_cluster(self.scenario, without)
-        cluster, watchers = self._control_states.resume(new, without, stops[-1])
-        watchers = watchers or self._new_watchers()
+        cluster = self._new_cluster(self.scenario, without)
+        if saved := self._control_states.find(without, stops[-1]):
+            cluster = saved.cluster.restore(inputs_of=cluster)
+            watchers: _Watchers = saved.observers.restore()
+        else:
+            watchers = self._new_watchers()
         dispatcher = EventDispatcher(watchers.observers)
         with closing(cluster):
             for stop in stops:
@@ -192,6 +197,9 @@ class CheckedRun:
             yield from advance(cluster, until, dispatcher.dispatch)
         control = CheckedRun(watchers.record, self._experiments, without, self)
         control.changes = watchers.changes
+        if self.scenario.capabilities.can_be_copied:  # Other code may not repeat its first ticks.
+            control.blame.adopt(self.blame, stops[0])
+            control.record.known_answers = self.record.known_answers.copy_before(stops[0])
         return control
 
     def _new_watchers(self) -> _Watchers:
@@ -201,9 +209,13 @@ class CheckedRun:
 
     def _new_copy(self, tick: int) -> Cluster:
         """Return a lengthened cluster of this run, at `tick` or earlier."""
-        new = self._new_cluster(lengthen(self.scenario), self._without)
-        copy, _ = self._copies.resume(new, self._without, tick)
-        return copy
+        saved = self._copies.find(self._without, tick)
+        if saved is None:
+            return self._new_cluster(lengthen(self.scenario), self._without)
+        injected = len(self.record.injected)
+        if injected not in self._unstarted:
+            self._unstarted = {injected: self._new_cluster(lengthen(self.scenario), self._without)}
+        return saved.cluster.restore(inputs_of=self._unstarted[injected])
 
     def _new_cluster(self, scenario: Scenario, without: frozenset[Action]) -> Cluster:
         injected = self.record.injected

@@ -5,6 +5,7 @@ A final read is treated like a client's read: the same properties and exemptions
 
 from collections import defaultdict
 from collections.abc import Sequence
+from functools import cached_property
 from heapq import merge
 
 from ringscope.checking.audit.assignment import exempt_outdated_answer, find_small_ring
@@ -13,7 +14,7 @@ from ringscope.checking.audit.exemptions.table import with_exemption
 from ringscope.checking.audit.experiments import Steps
 from ringscope.checking.audit.finding import DAMAGED_KEYS, Finding, limit_of
 from ringscope.checking.audit.key_states import CheckedKey
-from ringscope.checking.audit.record import RunRecord
+from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.report import rank_of
 from ringscope.checking.audit.run_blame import list_exemptions
 from ringscope.checking.audit.unanswered import Limit
@@ -32,29 +33,40 @@ _EVENTS_PER_STEP = 500
 
 
 class DamageBlame:
-    """Applies the exemptions to the answers in a copy of the run of `real`. Call `load` first.
+    """Applies the exemptions to the answers in a copy of the run of `real`.
 
-    The copy departs from that run after `tick` ticks.
+    The copy departs from that run after `tick` ticks, and then has the events `later`.
     """
 
-    def __init__(self, real: RunRecord, tick: int, scenario: Scenario) -> None:
+    def __init__(
+        self, real: RunRecord, tick: int, scenario: Scenario, later: Sequence[AnyEvent]
+    ) -> None:
+        self._earlier = real.events[: count_before(real.events, tick)]
+        self._later = later
+        self._events = [*self._earlier, *real.select_kept(later)]
+        # The exemptions of a user's code may also depend on what happens after an answer.
+        self._examined = {} if scenario.code else real.known_answers.examined
         self._exemptions = list_exemptions(real, tick)
         self._scenario = scenario
         self._record = RunRecord(scenario, is_course_test=real.is_course_test)
         self._promised = {prop.name for prop in properties_of(scenario)}
         self._monitor, self._observers = new_monitor(scenario, only="progress")
         self._most_keys = max(_MIN_EXAMINED_KEYS, _MAX_EXAMINED_PAIRS // scenario.peers**2)
-        # Indexes into the record's events. Those that matter for all keys are under None.
-        self._indexes: dict[str | None, list[int]] = defaultdict(list)
 
-    def load(self, events: Sequence[AnyEvent]) -> Steps[None]:
-        """Take in all `events` of the copy, from its first tick on."""
+    def _load_record(self) -> Steps[None]:
+        """Pass the whole copy to the record and the monitor, which only a silence needs."""
+        events = [*self._earlier, *self._later]
         dispatcher = EventDispatcher([self._record, *self._observers])
         for first in range(0, len(events), _EVENTS_PER_STEP):
             dispatcher.dispatch(events[first : first + _EVENTS_PER_STEP])
             yield 1.0
+
+    @cached_property
+    def _indexes(self) -> dict[str | None, list[int]]:
+        """Indexes into `_events`, by key. Those that matter for all keys are under None."""
+        indexes: dict[str | None, list[int]] = defaultdict(list)
         last_repair = None
-        for index, event in enumerate(self._record.events):
+        for index, event in enumerate(self._events):
             key = getattr(event, "key", None)
             is_repair = type(event) is CopyStored and event.cause == "stabilisation"
             if is_repair and event.tick != last_repair:
@@ -62,13 +74,17 @@ class DamageBlame:
                 last_repair = event.tick
                 key = None
             if type(event) is not TickEnded:
-                self._indexes[key].append(index)
+                indexes[key].append(index)
+        return indexes
 
     def find_worst(self, damaged: Sequence[CheckedKey]) -> Steps[Finding]:
         """Return the finding for the worst of the `damaged` keys. Its text has only a note."""
         findings = []
         ordered = sorted(damaged, key=lambda key: (not key.is_invented, key.state == "unanswered"))
-        for checked in ordered[: self._most_keys]:
+        del ordered[self._most_keys :]
+        if any(checked.state == "unanswered" for checked in ordered):
+            yield from self._load_record()
+        for checked in ordered:
             findings.append(_with_key(self._examine(checked), checked))
             if findings[-1].result == "broken":
                 break
@@ -79,8 +95,10 @@ class DamageBlame:
         """Return a violation for the latest of the wrong `answers`, with its exemption, if any."""
         violations = []
         for answer in answers[-self._most_keys :]:
-            violations.append(self._examine_answer(answer))
-            yield 1.0
+            if answer.transaction not in self._examined:
+                self._examined[answer.transaction] = self._examine_answer(answer)
+                yield 1.0
+            violations.append(self._examined[answer.transaction])
         return violations
 
     def _examine(self, checked: CheckedKey) -> Finding:
@@ -115,7 +133,7 @@ class DamageBlame:
         A store that confuses simultaneous reads has correct copies, and answers a single read
         correctly. Without this key, a user could not reproduce the wrong answer.
         """
-        starts = [op for op in self._record.operations if type(op) is OperationStarted]
+        starts = [op for op in self._events if type(op) is OperationStarted]
         began = next(op.tick for op in starts if op.transaction == read.transaction)
         with_value = {op.key for op in starts if op.writes and op.value == read.value}
         for op in starts:
@@ -146,7 +164,7 @@ class DamageBlame:
 
     def _evidence(self, key: str) -> Evidence:
         indexes = merge(self._indexes[None], self._indexes[key])
-        return Evidence(self._scenario, [self._record.events[index] for index in indexes])
+        return Evidence(self._scenario, [self._events[index] for index in indexes])
 
 
 def _with_key(finding: Finding, checked: CheckedKey) -> Finding:

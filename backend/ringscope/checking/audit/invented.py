@@ -19,22 +19,34 @@ _COPYING_KINDS = {**OPAQUE_KINDS, GSet: ("add", "read"), Broadcast: ("broadcast"
 
 def list_invented_reads(scenario: Scenario, events: Iterable[AnyEvent]) -> Iterator[Violation]:
     """Yield a violation of consistency for each read of a value that nobody wrote to its key."""
-    workload = scenario.workload
-    copying_kinds = _COPYING_KINDS.get(workload.cls if workload else Store, ())
-    sent: dict[str, set[str]] = defaultdict(set)
-    computed_keys: set[str] = set()
-    for event in events:
-        if type(event) is OperationStarted:
-            if event.kind not in copying_kinds:
-                computed_keys.add(event.key)
-            elif workload:
-                sent[event.key].update(map(str, workload.arguments(event.kind, event.operands)))
-            elif event.writes and event.value is not None:
-                sent[event.key].add(event.value)
-        elif type(event) is OperationEnded and event.key not in computed_keys:
-            invented = _returned_values(event, is_json=bool(workload)) - sent[event.key]
-            if invented:
-                yield _as_violation(event, min(invented))
+    return InventedReadFinder(scenario).search(events)
+
+
+class InventedReadFinder:
+    """Finds the reads of values that nobody wrote, in a run whose events arrive in parts."""
+
+    def __init__(self, scenario: Scenario) -> None:
+        self._workload = scenario.workload
+        self._sent: dict[str, set[str]] = defaultdict(set)
+        self._computed_keys: set[str] = set()
+
+    def search(self, events: Iterable[AnyEvent]) -> Iterator[Violation]:
+        """Yield a violation for each such read in `events`, which follow all earlier events."""
+        workload = self._workload
+        copying_kinds = _COPYING_KINDS.get(workload.cls if workload else Store, ())
+        sent = self._sent
+        for event in events:
+            if type(event) is OperationStarted:
+                if event.kind not in copying_kinds:
+                    self._computed_keys.add(event.key)
+                elif workload:
+                    sent[event.key].update(map(str, workload.arguments(event.kind, event.operands)))
+                elif event.writes and event.value is not None:
+                    sent[event.key].add(event.value)
+            elif type(event) is OperationEnded and event.key not in self._computed_keys:
+                invented = _returned_values(event, is_json=bool(workload)) - sent[event.key]
+                if invented:
+                    yield _as_violation(event, min(invented))
 
 
 def _returned_values(answer: OperationEnded, *, is_json: bool) -> set[str]:

@@ -21,6 +21,7 @@ from ringscope.checking.audit.final_reads import FinalReads, find_read
 from ringscope.checking.audit.finding import DAMAGED_KEYS, Finding
 from ringscope.checking.audit.invented import list_invented_reads
 from ringscope.checking.audit.key_states import CheckedKey, KeyState, OperationEvent, check_key
+from ringscope.checking.audit.known_answers import KnownAnswers
 from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.recovery import Doubt
 from ringscope.checking.audit.report import KeyCounts, MisreadKey
@@ -147,7 +148,7 @@ def _evaluate(
     faults = [
         event for event in _extend(record.outline, tick, final) if type(event) in DISTURBANCES
     ]
-    keys = yield from _check_keys(longer, final, histories, faults)
+    keys = yield from _check_keys(longer, final, histories, faults, record.known_answers, tick)
     computed = None
     if handling == "computes":
         keys = [
@@ -178,8 +179,7 @@ def _evaluate(
         return _with_unexamined_damage(audit)
     from ringscope.checking.audit.damage_blame import DamageBlame  # Most audits are clean.
 
-    blame = DamageBlame(record, tick, longer)
-    yield from blame.load(_extend(record.events, tick, final))
+    blame = DamageBlame(record, tick, longer, final.events)
     if damaged:
         damage = yield from blame.find_worst(damaged)
         audit = audit._replace(damage=damage)
@@ -205,10 +205,12 @@ def _check_keys(
     final: FinalReads,
     histories: Mapping[str, Sequence[OperationEvent]],
     faults: Sequence[AnyEvent],
+    known: KnownAnswers,
+    tick: int,
 ) -> Steps[list[CheckedKey]]:
     keys: list[CheckedKey] = []
     for index, (key, reads) in enumerate(final.reads.items()):
-        if checked := check_key(scenario, histories[key], reads, faults):
+        if checked := check_key(scenario, histories[key], reads, faults, known, tick):
             keys.append(checked)
         if index % _KEYS_PER_STEP == 0:
             yield index / len(final.reads)

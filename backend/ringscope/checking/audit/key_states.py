@@ -11,9 +11,9 @@ from typing import Literal, NamedTuple
 
 from ringscope.actions.operations import OPERATIONS
 from ringscope.checking.audit.invented import list_invented_reads
+from ringscope.checking.audit.known_answers import KnownAnswers
 from ringscope.checking.properties.answers import AnswerTracker
 from ringscope.checking.properties.single_copy import CALL_RULES, Call
-from ringscope.checking.properties.wrong_answers import check_answers
 from ringscope.events import AnyEvent, OperationEnded, OperationStarted
 from ringscope.simulation.scenario import Scenario
 from ringscope.workloads.workload import Convergent
@@ -46,17 +46,21 @@ def check_key(
     history: Sequence[OperationEvent],
     reads: Sequence[OperationEnded],
     faults: Sequence[AnyEvent],
+    known: KnownAnswers,
+    tick: int,
 ) -> CheckedKey | None:
     """Return the state of a key, or None if it has no confirmed write and no wrong answer.
 
     Args:
         history: The operations on the key, including the final `reads`.
         faults: The events about faults and peers, which some workloads take into account.
+        known: The finds of earlier audits. New finds are added.
+        tick: The tick of the audit.
     """
     key = history[0].key
     if reads and not scenario.workload and _is_plainly_right(history):
         return CheckedKey(key, "intact")
-    wrong, is_complete = _find_wrong_answers(scenario, history, faults)
+    wrong, is_complete = _find_wrong_answers(scenario, history, faults, known, tick)
     checked = _find_damage(scenario, history, reads, wrong)
     if checked is None:
         if not _list_confirmed_writes(history):
@@ -93,7 +97,11 @@ def _is_plainly_right(history: Sequence[OperationEvent]) -> bool:
 
 
 def _find_wrong_answers(
-    scenario: Scenario, history: Sequence[OperationEvent], faults: Sequence[AnyEvent]
+    scenario: Scenario,
+    history: Sequence[OperationEvent],
+    faults: Sequence[AnyEvent],
+    known: KnownAnswers,
+    tick: int,
 ) -> tuple[Collection[int], bool]:
     """Return the transactions with a wrong answer, and whether all answers were checked."""
     if scenario.workload:
@@ -108,12 +116,13 @@ def _find_wrong_answers(
             calls[event.transaction] = Call.from_event(event)
         else:
             calls[event.transaction] = calls[event.transaction].completed(event)
-    answers = check_answers(calls.values())
+    key = history[0].key
+    answers = known.check(key, calls.values(), (), tick)
     # After a wrong answer to a write, the checker allows that the write took effect. But a delete
     # that was refused, because its key was already lost, must not make that key intact.
     refused = {number for number in answers.wrong if calls[number].outcome == "failure"}
     if any(not calls[number].reads for number in refused):
-        answers = check_answers(call for number, call in calls.items() if number not in refused)
+        answers = known.check(key, calls.values(), refused, tick)
     return {*refused, *answers.wrong}, answers.unchecked is None
 
 

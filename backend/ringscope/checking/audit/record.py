@@ -17,6 +17,7 @@ from ringscope.actions.action import Action
 from ringscope.actions.operations import ClientOperation
 from ringscope.checking.audit.added_lines import list_added_faults
 from ringscope.checking.audit.copies import CopiesState, CopyWatcher, RepairCounter
+from ringscope.checking.audit.known_answers import KnownAnswers
 from ringscope.checking.audit.unanswered import Unanswered, explain_unanswered
 from ringscope.checking.history import Tracker
 from ringscope.checking.history.damage import DamageChange, DamageTracker
@@ -108,6 +109,7 @@ class RunRecord(Tracker):
         removals: The ticks in which a peer removed a member.
         removals_of: For each peer, the ticks in which it was removed while it was down.
         busy_ticks: The ticks after which a client was waiting for an answer.
+        known_answers: The wrong answers that the audits of this run have found.
     """
 
     def __init__(self, scenario: Scenario, *, is_course_test: bool) -> None:
@@ -137,6 +139,7 @@ class RunRecord(Tracker):
         self.unanswered: list[Unanswered] = []
         self.late_answers: dict[int, int] = {}
         self.busy_ticks: set[int] = set()
+        self.known_answers = KnownAnswers()
         self._pending: dict[int, OperationStarted] = {}  # By transaction.
         self._given_up_in_this_tick: list[tuple[OperationStarted, OperationEnded]] = []
         self._last_waits: dict[int, WaitChanged] = {}  # By peer.
@@ -170,6 +173,16 @@ class RunRecord(Tracker):
             WaitChanged: self._on_wait,
             TickEnded: self._on_tick,
         }
+
+    def select_kept(self, events: Sequence[AnyEvent]) -> list[AnyEvent]:
+        """Return those of `events` that are of the kinds in the attribute `events`."""
+        handled = (event for event in events if type(event) in self.handlers)
+        return [
+            event
+            for event in handled
+            if not isinstance(event, ActionApplied | ActionRejected)
+            or isinstance(event.action, Fault)
+        ]
 
     def is_scripted(self, action: Action | None) -> bool:
         """Return whether `action` is a fault that the course's test itself contains."""

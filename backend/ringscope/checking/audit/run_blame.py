@@ -4,7 +4,7 @@ The page asks for each tick that it shows, and an exemption replays the run's ev
 each result until an event occurs that can change it.
 """
 
-from bisect import bisect_left
+from bisect import bisect_left, bisect_right, insort
 from collections.abc import Iterator, Sequence
 from itertools import islice
 from typing import NamedTuple
@@ -25,22 +25,28 @@ from ringscope.checking.audit.exemptions.table import (
     RECOVERING_PROPERTIES,
     SPLIT_OF_KEY,
     STATE_OF_KEY,
+    STORE_PROPERTIES,
     WRITE_OF_KEY,
     exemptions_of,
+    non_exempt_removals,
+    with_exemption,
 )
-from ringscope.checking.audit.invented import list_invented_reads
+from ringscope.checking.audit.invented import InventedReadFinder
 from ringscope.checking.audit.record import RunRecord, count_before
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.audit.wording import as_clause
 from ringscope.checking.properties import PropertySummary, check_events
 from ringscope.checking.properties.property import recovery_limits
+from ringscope.events import MembersRemoved
 from ringscope.simulation.scenario import Scenario
 
 
 class _Examined(NamedTuple):
-    """The `violations` of a property, which stay valid as long as `inputs` are the same."""
+    """The `violations` of a property, which stay valid while the other fields are the same."""
 
-    inputs: object
+    violation: Violation
+    is_final: bool
+    history: object
     violations: list[Violation]
 
 
@@ -85,7 +91,22 @@ class RunBlame:
         self._latest: dict[str, _Examined] = {}  # by property
         self._first_violations: dict[str, Violation | None] = {}
         self._first_invented: Violation | None = None
+        self._invented = InventedReadFinder(record.scenario)
         self._searched_operations = 0
+        # The ticks for which `_hides_no_removal` was true, in order.
+        self._exempt_until = [0]
+
+    def adopt(self, other: "RunBlame", tick: int) -> None:
+        """Take over the results of `other`, whose run has the same first `tick` ticks."""
+        self._exempt_until = [until for until in other._exempt_until if until <= tick]
+        for name, first in other._first_violations.items():
+            if first and first.tick < tick:
+                self._first_violations[name] = first
+        for name in STORE_PROPERTIES:
+            latest = other._latest.get(name)
+            # At the end of a run, there are also later violations, which the first one has hidden.
+            if latest and not latest.is_final and latest.violation.tick < tick:
+                self._latest[name] = latest
 
     def violations(self, properties: Sequence[PropertySummary], tick: int) -> Iterator[Violation]:
         """Yield the violations after `tick` ticks, given the state of the `properties` then.
@@ -148,12 +169,12 @@ class RunBlame:
         is_final = tick >= self._scenario.ticks
         inputs = violation, is_final, self._summarize_history(summary.name, tick)
         latest = self._latest.get(summary.name)
-        if latest is None or latest.inputs != inputs:
+        if latest is None or latest[:-1] != inputs:
             found = self._examine(violation, tick)
             # Looking behind an exempt key takes many replays, so it waits for the end. Until then
             # the exempt key itself keeps the result from being "survived".
             most = None if is_final or summary.name == "accuracy" else 1
-            latest = _Examined(inputs, list(islice(found, most)))
+            latest = _Examined(*inputs, list(islice(found, most)))
             self._latest[summary.name] = latest
         return latest.violations
 
@@ -186,20 +207,49 @@ class RunBlame:
 
     def _has_invented_read(self, tick: int) -> bool:
         operations = self._record.operations
-        if self._first_invented is None and self._searched_operations < len(operations):
-            self._first_invented = next(list_invented_reads(self._scenario, operations), None)
+        if self._first_invented is None:
+            new = operations[self._searched_operations :]
+            self._first_invented = next(self._invented.search(new), None)
             self._searched_operations = len(operations)
         return self._first_invented is not None and self._first_invented.tick < tick
 
     def _examine(self, violation: Violation, tick: int) -> Iterator[Violation]:
+        exemptions = list_exemptions(self._record, violation.tick + 1)
+        if violation.property == "accuracy":
+            faults = self._evidence_on_removals(tick)
+            if self._hides_no_removal(violation, faults, exemptions, tick):
+                return iter([with_exemption(violation, faults, exemptions)])
         run = self._evidence(tick)
         copies = self._record.copies_before(tick)
         if violation.property == "replicas" and copies.has_keys and self._follows_assignment:
             return examine_missing_copies(violation, run, copies)
-        found = with_hidden_violations(
-            violation, run, list_exemptions(self._record, violation.tick + 1)
-        )
+        found = with_hidden_violations(violation, run, exemptions)
         return (exempt_outdated_answer(entry, run) for entry in found)
+
+    def _hides_no_removal(
+        self, first: Violation, run: Evidence, exemptions: Sequence[str], tick: int
+    ) -> bool:
+        """Return whether all removals of running peers from the `first` one to `tick` are exempt.
+
+        Later events cannot take such an exemption back, so each removal is examined once.
+        """
+        since = max(first.tick, self._exempt_until[bisect_right(self._exempt_until, tick) - 1])
+        while_down = self._record.removals_of
+        events = self._record.events
+        for event in events[count_before(events, since) : count_before(events, tick)]:
+            if type(event) is not MembersRemoved:
+                continue
+            members = non_exempt_removals(event, run, exemptions).members
+            if any(event.tick not in while_down.get(member, ()) for member in members):
+                return False
+        insort(self._exempt_until, tick)
+        return True
+
+    def _evidence_on_removals(self, tick: int) -> Evidence:
+        if self._scenario.membership == "NODE":  # Such a peer may copy the removals of others.
+            return self._evidence(tick)
+        outline = self._record.outline
+        return Evidence(self._scenario, outline[: count_before(outline, tick)])
 
     def _evidence(self, tick: int) -> Evidence:
         events = self._record.events

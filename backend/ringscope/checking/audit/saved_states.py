@@ -8,6 +8,7 @@ Only the built-in store can be saved (`Capabilities.can_be_copied`). Other copie
 
 import pickle
 from collections.abc import Collection, Sequence
+from contextlib import suppress
 from io import BytesIO
 from typing import Any, NamedTuple
 
@@ -42,49 +43,9 @@ class _Past(NamedTuple):
     injected: int
 
 
-class SavedStates:
-    """The most recently used states of copies of one run.
+class SavedObservers:
+    """The state of any observers of a run."""
 
-    Args:
-        injected: The run's injected actions in order of time. The list may grow.
-    """
-
-    def __init__(self, injected: Sequence[Action]) -> None:
-        self._injected = injected
-        # The last used state comes last.
-        self._states: dict[_Past, tuple[Checkpoint, _SavedObservers]] = {}
-
-    def save(self, copy: Cluster, without: Collection[Action], observers: object = None) -> None:
-        """Save the state of `copy`, which leaves out the actions `without`, and its `observers`."""
-        if not copy.capabilities.can_be_copied or copy.size > _MAX_SAVED_PEERS:
-            return
-        past = self._describe_past(copy.tick, without)
-        if past not in self._states:
-            self._states[past] = Checkpoint(copy), _SavedObservers(observers)
-        if len(self._states) > _MAX_STATES:
-            del self._states[next(iter(self._states))]
-
-    def resume(self, new: Cluster, without: Collection[Action], tick: int) -> tuple[Cluster, Any]:
-        """Return the cluster `new` in its latest saved state up to `tick`, and its observers then.
-
-        `new` is at tick 0, and leaves out the actions `without`. If no state fits, the result is
-        `new` itself and None.
-        """
-        earlier = (past for past in self._states if past.tick <= tick)
-        fitting = [past for past in earlier if past == self._describe_past(past.tick, without)]
-        if not fitting:
-            return new, None
-        latest = max(fitting, key=lambda past: past.tick)
-        self._states[latest] = self._states.pop(latest)
-        checkpoint, observers = self._states[latest]
-        return checkpoint.restore(inputs_of=new), observers.restore()
-
-    def _describe_past(self, tick: int, without: Collection[Action]) -> _Past:
-        left_out = frozenset(action for action in without if action.tick < tick)
-        return _Past(tick, left_out, count_before(self._injected, tick))
-
-
-class _SavedObservers:
     def __init__(self, observers: object) -> None:
         self._shared: list[object] = []
         file = BytesIO()
@@ -100,6 +61,53 @@ class _SavedObservers:
         return len(self._shared) - 1
 
     def restore(self) -> Any:
+        """Return new observers in the saved state."""
         unpickler = pickle.Unpickler(BytesIO(self._state))
         unpickler.persistent_load = self._shared.__getitem__  # type: ignore[method-assign]
         return unpickler.load()
+
+
+class SavedState(NamedTuple):
+    """A copy of a run between two ticks."""
+
+    cluster: Checkpoint
+    observers: SavedObservers
+
+
+class SavedStates:
+    """The most recently used states of copies of one run.
+
+    Args:
+        injected: The run's injected actions in order of time. The list may grow.
+    """
+
+    def __init__(self, injected: Sequence[Action]) -> None:
+        self._injected = injected
+        # The last used state comes last.
+        self._states: dict[_Past, SavedState] = {}
+
+    def save(self, copy: Cluster, without: Collection[Action], observers: object = None) -> None:
+        """Save the state of `copy`, which leaves out the actions `without`, and its `observers`."""
+        if not copy.capabilities.can_be_copied or copy.size > _MAX_SAVED_PEERS:
+            return
+        past = self._describe_past(copy.tick, without)
+        if past not in self._states:
+            # A very long chain of dependent writes may be nested too deeply for `pickle`.
+            with suppress(RecursionError):
+                self._states[past] = SavedState(Checkpoint(copy), SavedObservers(observers))
+        if len(self._states) > _MAX_STATES:
+            del self._states[next(iter(self._states))]
+
+    def find(self, without: Collection[Action], tick: int) -> SavedState | None:
+        """Return the latest state up to `tick` that the run without these actions has, if any."""
+        earlier = (past for past in self._states if past.tick <= tick)
+        fitting = [past for past in earlier if past == self._describe_past(past.tick, without)]
+        if not fitting:
+            return None
+        latest = max(fitting, key=lambda past: past.tick)
+        self._states[latest] = self._states.pop(latest)
+        return self._states[latest]
+
+    def _describe_past(self, tick: int, without: Collection[Action]) -> _Past:
+        left_out = frozenset(action for action in without if action.tick < tick)
+        return _Past(tick, left_out, count_before(self._injected, tick))

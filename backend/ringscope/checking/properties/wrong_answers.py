@@ -20,11 +20,13 @@ class WrongAnswer(NamedTuple):
     Attributes:
         others: The calls whose results it contradicts, sorted by their ends.
         reason: Why the result is wrong, if the workload's checker has provided an explanation.
+        found_at: The tick in which the calls first contradicted each other, if it is known.
     """
 
     call: Call
     others: Sequence[Call]
     reason: str = ""
+    found_at: int | None = None
 
     def describe(self, quote: str) -> str:
         """Return a text on why the answer is wrong. `quote` is the quotation mark for values."""
@@ -74,18 +76,24 @@ class KeyAnswers(NamedTuple):
         return call.answered and is_checked and call.transaction not in self.wrong
 
 
-def check_answers(calls: Iterable[Call]) -> KeyAnswers:
+def check_answers(calls: Iterable[Call], found: Iterable[WrongAnswer] = ()) -> KeyAnswers:
     """Find the calls on one key whose answers are not linearizable, up to `MAX_WRONG_ANSWERS`.
 
     After each find, that answer is discarded and the check is repeated, to find the next one.
+    `found` has the first finds, if a check of the same calls up to an earlier tick has made them.
     """
     known = {call.transaction: call for call in calls}
-    wrong: dict[int, WrongAnswer] = {}
+    wrong = {answer.call.transaction: answer for answer in found}
+    for transaction in wrong:
+        known[transaction] = _without_answer(known[transaction])
     while True:
         result = check_history("", list(known.values()))
         if not result.misplaced or len(wrong) == MAX_WRONG_ANSWERS:
             return KeyAnswers(wrong, result.since)
         *others, call = (known[transaction] for transaction in result.misplaced)
-        wrong[call.transaction] = WrongAnswer(call, others, result.reason)
-        value = None if call.reads else call.value
-        known[call.transaction] = replace(call, outcome="timeout", value=value)
+        wrong[call.transaction] = WrongAnswer(call, others, result.reason, result.since)
+        known[call.transaction] = _without_answer(call)
+
+
+def _without_answer(call: Call) -> Call:
+    return replace(call, outcome="timeout", value=None if call.reads else call.value)
