@@ -275,3 +275,26 @@ def test_a_program_with_sockets_takes_expectations(tmp_path):
     )
     report = grade(text, tmp_path / "heartbeat.py")
     assert [passed for passed, _ in results(report)] == [True, False, True]
+
+
+# --- lines with many operations -------------------------------------------------------------------
+
+
+@pytest.mark.parametrize("node", STORES)
+def test_repeated_expectation_fails_at_the_first_wrong_answer_of_its_line(node):
+    text = TEA + (
+        "AT 70 LOAD 0.5 KEYS 5 UNTIL 120 EXPECT success\n"
+        "AT 70 READ tea EVERY 10 UNTIL 100 EXPECT value black\n"
+        "AT 70 READ tea EVERY 10 UNTIL 130 EXPECT value black\n"
+        "AT 101 UPDATE tea green\n"
+    )
+    checks = [check for check in grade(text, node).properties if check.expectation]
+    assert [check.passed for check in checks] == [True, True, False]
+    assert checks[0].expectation.seen == "All 25 operations ended as expected."
+    assert checks[2].expectation.seen.endswith("returned “green”. It was sent at tick 110.")
+
+
+def test_repeated_expectation_is_not_decided_if_one_operation_does_not_start_or_end():
+    paused = "AT 80 PAUSE 3 UNTIL 85\nAT 70 READ tea VIA 3 EVERY 10 UNTIL 100 EXPECT success\n"
+    late = "AT 199 READ tea EVERY 10 UNTIL 220 EXPECT success\n"
+    assert [passed for passed, _ in results(grade(TEA + paused + late))] == [None, None]

@@ -274,3 +274,42 @@ def test_storing_a_branch_never_evicts_its_parent(crowded: FlaskClient) -> None:
     old = post(crowded, "/api/runs", {"text": SMALL, "paused": True})["id"]
     branch = branch_of(crowded, old, 0)
     assert [run["id"] for run in read(crowded, "/api/runs")] == [branch, old]
+
+
+# --- lines with EVERY or LOAD ---------------------------------------------------------------------
+
+
+def test_load_needs_a_branch_which_keeps_the_past_and_the_waiting_actions(client, parent):
+    path = f"/api/runs/{parent['id']}"
+    post(client, f"{path}/actions", {"line": "RESTART 2"}, 200)
+    assert post(client, f"{path}/actions", {"line": "load"}, 409)["type"].endswith("needs-branch")
+    body = {"tick": 30, "ticks": 100, "line": ["load keys 3", "RESTART 3"]}
+    busy = post(client, f"{path}/branches", body)
+    assert busy["scenario"].endswith("AT 30 LOAD KEYS 3\n")
+    assert busy["actions"] == ["AT 10 FAIL 2", "AT 20 FAIL 3", "AT 30 RESTART 2", "AT 30 RESTART 3"]
+    assert (busy["tick"], busy["loads"]) == (30, [[30, 90]])
+
+
+def test_switching_a_load_in_the_past_replaces_the_later_loads(client):
+    text = "MAX_NNB: 3\nTICKS: 60\nAT 5 LOAD\nAT 20 LOAD 2\n"
+    run = post(client, "/api/runs", {"text": text, "paused": True, "tick": 10})
+    idle = post(client, f"/api/runs/{run['id']}/branches", {"tick": 10, "line": "LOAD 0"})
+    assert (run["loads"], idle["loads"]) == ([[5, 20], [20, 50]], [[5, 10]])
+
+
+def test_several_random_crashes_are_injected_without_a_branch(client):
+    run = post(client, "/api/runs", {"text": SMALL, "paused": True, "tick": 10})
+    changed = post(client, f"/api/runs/{run['id']}/actions", {"line": "fail random 2"}, 200)
+    assert changed["actions"] == ["AT 10 FAIL RANDOM"] * 2
+
+
+def test_server_counts_the_operations_that_a_series_stands_for(client):
+    text = "MAX_NNB: 3\nTICKS: 60\n"
+    problem = post(client, "/api/runs", {"text": f"{text}AT 9 LOAD 250"}, 422)
+    assert "10,250 actions" in problem["detail"]
+    run = post(client, "/api/runs", {"text": text, "paused": True, "tick": 9})
+    branches = f"/api/runs/{run['id']}/branches"
+    assert post(client, branches, {"tick": 9, "line": "LOAD 250"}, 422)["type"].endswith(
+        "too-large"
+    )
+    assert len(read(client, "/api/runs")) == 1
