@@ -22,8 +22,8 @@ def test_switch_starts_a_load_whose_count_shows_the_timeouts_after_a_crash(page,
     post(f"/runs/{info(page)['id']}/step", {"ticks": 200})
     outcomes = rs.run(QUIET + "AT 100 FAIL RANDOM 4\nAT 60 LOAD\n").operations.outcome
     answered = outcomes.isin(["success", "failure"]).sum()
-    assert 0 < answered < 130
-    expect(page.locator("[data-answered]")).to_have_text(f"{answered} of 130 answered")
+    assert 0 < answered < 140
+    expect(page.locator("[data-answered]")).to_have_text(f"{answered} of 140 answered")
 
 
 def test_switch_stops_the_load_of_a_scenario_at_the_cursor(page, run_at):

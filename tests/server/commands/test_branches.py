@@ -305,11 +305,11 @@ def test_several_random_crashes_are_injected_without_a_branch(client):
 
 def test_server_counts_the_operations_that_a_series_stands_for(client):
     text = "MAX_NNB: 3\nTICKS: 60\n"
-    problem = post(client, "/api/runs", {"text": f"{text}AT 9 LOAD 250"}, 422)
-    assert "10,250 actions" in problem["detail"]
+    problem = post(client, "/api/runs", {"text": f"{text}AT 9 LOAD 400"}, 422)
+    assert "12,420 actions" in problem["detail"]
     run = post(client, "/api/runs", {"text": text, "paused": True, "tick": 9})
     branches = f"/api/runs/{run['id']}/branches"
-    assert post(client, branches, {"tick": 9, "line": "LOAD 250"}, 422)["type"].endswith(
+    assert post(client, branches, {"tick": 9, "line": "LOAD 400"}, 422)["type"].endswith(
         "too-large"
     )
     assert len(read(client, "/api/runs")) == 1

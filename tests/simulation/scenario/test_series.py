@@ -76,17 +76,19 @@ def test_operation_of_a_workload_can_be_repeated():
 
 def test_load_creates_each_key_once_and_then_uses_the_keys_in_turn():
     timeline = Scenario(HEAD + "AT 10 LOAD").timeline
-    assert [operation.tick for operation in timeline] == list(range(10, 110))
-    assert [operation.key for operation in timeline] == [f"key{n}" for n in range(1, 21)] * 5
+    assert [operation.tick for operation in timeline] == [10] * 20 + list(range(20, 110))
+    assert [operation.key for operation in timeline] == [
+        f"key{n}" for n in ([*range(1, 21)] * 6)[:110]
+    ]
     assert {operation.kind for operation in timeline[:20]} == {"create"}
     assert {operation.kind for operation in timeline[20:]} == {"read", "update"}
-    values = [operation.value for operation in timeline if operation.writes]
+    values = [operation.value for operation in timeline if operation.kind == "update"]
     assert len(set(values)) == len(values)
 
 
 def test_operations_of_a_load_never_change_because_stored_runs_depend_on_them():
     lines = lines_of("AT 10 LOAD 3 KEYS 7 READS 0.8\nAT 50 LOAD 0.7 KEYS 9")
-    assert sha256("\n".join(lines).encode()).hexdigest()[:16] == "f54be1fc9d5f2660"
+    assert sha256("\n".join(lines).encode()).hexdigest()[:16] == "491871c65c93c6e0"
 
 
 @pytest.mark.parametrize(
@@ -95,24 +97,24 @@ def test_operations_of_a_load_never_change_because_stored_runs_depend_on_them():
      ("0", [])],
 )  # fmt: skip
 def test_load_spreads_its_rate_evenly(rate, ticks):
-    assert ticks_of(f"AT 30 LOAD {rate} UNTIL 33") == ticks
+    assert ticks_of(f"AT 20 LOAD {rate} KEYS 1 UNTIL 33")[1:] == ticks
 
 
 @pytest.mark.parametrize(
     ("share", "least", "most"), [("0", 0, 0), ("90%", 860, 940), ("1", 1000, 1000)]
 )
 def test_load_has_the_given_share_of_reads(share, least, most):
-    timeline = Scenario(HEAD + f"AT 9 LOAD 10 KEYS 10 READS {share}").timeline
+    timeline = Scenario(HEAD + f"AT 0 LOAD 10 KEYS 10 READS {share}").timeline
     assert len(timeline) == 1010
     assert least <= Counter(operation.kind for operation in timeline)["read"] <= most
 
 
 def test_later_load_replaces_the_earlier_one_and_creates_only_new_keys():
-    text = "AT 60 LOAD KEYS 3 UNTIL 62\nAT 30 LOAD KEYS 2\nAT 33 LOAD 0"
+    text = "AT 60 LOAD KEYS 3 UNTIL 72\nAT 30 LOAD KEYS 2\nAT 41 LOAD 0"
     timeline = Scenario(HEAD + text).timeline
-    assert [(operation.tick, operation.key, operation.kind == "create") for operation in timeline] == [
-        (30, "key1", True), (31, "key2", True), (32, "key1", False),
-        (60, "key3", True), (61, "key1", False),
+    assert [(found.tick, found.key, found.kind == "create") for found in timeline] == [
+        (30, "key1", True), (30, "key2", True), (40, "key1", False),
+        (60, "key3", True), (70, "key2", False), (71, "key3", False),
     ]  # fmt: skip
 
 
@@ -160,7 +162,7 @@ def test_any_peer_may_restart_after_random_crashes_but_not_after_none():
         ("AT 30 LOAD 5 PER SECOND", "TICK after PER"),
         ("AT 30 LOAD KEYS 0", "a number of keys from 1"),
         ("AT 30 LOAD READS 1.5", "a probability"),
-        ("AT 30 LOAD 100000", "8,000,000 operations, but at most 100,000"),
+        ("AT 30 LOAD 100000", "7,000,020 operations, but at most 100,000"),
         pytest.param(
             f"TICKS: 9999\nAT 30 UPDATE tea {'x' * 4000} EVERY 1",
             "characters, but at most",

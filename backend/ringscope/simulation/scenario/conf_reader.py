@@ -214,7 +214,7 @@ class ConfReader:
                 if expected is not None:
                     expected_of_series[line] = expected
         if series:
-            writer = SeriesWriter(series, ticks - settings.operation_timeout, workload)
+            writer = SeriesWriter(series, settings, workload)
             for line in series:
                 with self._complaints.at_line(line):
                     timeline += self._write_out(writer, line, expected_of_series.get(line), ticks)

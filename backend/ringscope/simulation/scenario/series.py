@@ -24,6 +24,7 @@ from ringscope.actions.operations import ClientOperation, Create, Read, Update
 from ringscope.actions.param_types import MAX_TICKS, PeerType, ProbabilityType, UntilType
 from ringscope.simulation.faults.peers import FailRandom
 from ringscope.simulation.faults.registry import check_tick, parse_tokens
+from ringscope.simulation.scenario.settings import ScenarioSettings
 from ringscope.support.intake.values import read_number
 from ringscope.support.phrasing import clip
 from ringscope.support.randomness import draw_in_python, stream_key
@@ -67,15 +68,14 @@ class Repetition(msgspec.Struct, frozen=True):
 
 
 class Load(msgspec.Struct, frozen=True):
-    """Clients that use the keys `key1`, `key2` and so on in turn.
+    """Clients that create the keys `key1`, `key2` and so on, and then read or update them in turn.
 
-    The first operation on a key creates it, and each later one reads or updates it. Going through
-    the keys in turn keeps the operations on one key as far apart as possible. So a timeout is due
-    to a fault, and not to a race between two clients.
+    Going through the keys in turn keeps the operations on one key as far apart as possible. So a
+    timeout is due to a fault, and not to a race between two clients.
 
     Attributes:
-        rate: The operations per tick.
-        reads: The share of reads among the operations that create no key.
+        rate: The reads and updates per tick.
+        reads: The share of reads among them.
         until: The first tick without an operation, or None for the end of the run.
     """
 
@@ -272,16 +272,20 @@ class SeriesWriter:
 
     Args:
         by_line: The series by their line numbers, in order of time.
-        usual_end: Where a series without `UNTIL` ends. Its last operation must be able to end
-            within the run.
+        settings: The settings of the scenario.
         workload: If the peers have one, its operations take the place of a load's operations.
     """
 
     def __init__(
-        self, by_line: Mapping[int, Series], usual_end: int, workload: "DeclaredWorkload | None"
+        self,
+        by_line: Mapping[int, Series],
+        settings: ScenarioSettings,
+        workload: "DeclaredWorkload | None",
     ) -> None:
         self._by_line = by_line
-        self._usual_end = usual_end
+        self._operation_timeout = settings.operation_timeout
+        # Without UNTIL, clients stop so early that their last operation ends within the run.
+        self._usual_end = settings.ticks - settings.operation_timeout
         # A load ends when the next one begins.
         loads = [line for line, series in by_line.items() if isinstance(series, Load)]
         self._replaced_at = {line: by_line[later].tick for line, later in pairwise(loads)}
@@ -289,8 +293,8 @@ class SeriesWriter:
         self._characters = 0
         # All loads share their keys, so that only the first one creates them.
         self._created_keys = 0
-        self._last_key = 0
-        self._load_operations = 0
+        self._uses = 0  # The number of their reads and updates so far.
+        self._has_keys = workload is None or workload.has_keys
         self._convert: Callable[[ClientOperation], Action] = lambda operation: operation
         if workload:
             from ringscope.workloads.draws import Draws
@@ -321,13 +325,15 @@ class SeriesWriter:
             ticks = range(series.tick, end, series.every)
             self._count(len(ticks), len(str(series.operation)))
             return [series.operation.at(tick) for tick in in_slices(ticks)]
+        creates = self._create_keys(series) if series.tick < end else []
+        # The load goes on when every create has ended, so that no operation overtakes one.
+        start = series.tick + self._operation_timeout if creates else series.tick
         rate = Fraction(str(series.rate))  # As a float, 0.1 is slightly more than a tenth.
-        count = ceil((end - series.tick) * rate)
+        count = max(0, ceil((end - start) * rate))
         self._count(count, 0)
-        return [
-            self._convert(self._next_operation(series, series.tick + number // rate))
-            for number in in_slices(range(count))
-        ]
+        ticks_of_load = (start + number // rate for number in in_slices(range(count)))
+        operations = creates + [self._use_next_key(series, tick) for tick in ticks_of_load]
+        return list(map(self._convert, in_slices(operations)))
 
     def _count(self, operations: int, characters_each: int) -> None:
         self._operations += operations
@@ -343,16 +349,16 @@ class SeriesWriter:
                 f"but at most {MAX_CHARACTERS:,} are allowed; use a shorter key or value"
             )
 
-    def _next_operation(self, load: Load, tick: int) -> ClientOperation:
-        self._load_operations += 1
-        number = self._load_operations
-        value = f"v{number}"
-        if self._created_keys < load.keys:
-            self._created_keys += 1
-            self._last_key = self._created_keys
-            return Create(tick, f"key{self._last_key}", value)
-        self._last_key = self._last_key % load.keys + 1
-        key = f"key{self._last_key}"
-        if draw_in_python(_KINDS_KEY, number, 0, 0) < load.reads * 2**32:
+    def _create_keys(self, load: Load) -> list[ClientOperation]:
+        """Return a create for each key of `load` that no earlier load has created."""
+        numbers = range(self._created_keys + 1, load.keys + 1) if self._has_keys else range(0)
+        self._count(len(numbers), 0)
+        self._created_keys += len(numbers)
+        return [Create(load.tick, f"key{number}", "v0") for number in in_slices(numbers)]
+
+    def _use_next_key(self, load: Load, tick: int) -> ClientOperation:
+        key = f"key{self._uses % load.keys + 1}"
+        self._uses += 1
+        if draw_in_python(_KINDS_KEY, self._uses, 0, 0) < load.reads * 2**32:
             return Read(tick, key)
-        return Update(tick, key, value)
+        return Update(tick, key, f"v{self._uses}")
