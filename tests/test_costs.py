@@ -61,10 +61,11 @@ LARGE = "import ringscope as rs; rs.run(rs.Scenario('MAX_NNB: 1000\\nTICKS: 300\
 SWEEP = "sweep singlefailure --measure detection --seeds 1-4 --jobs 1"
 SERVE = "import ringscope.cli.serve, ringscope.server.web.factory"
 EVERYDAY = [
-    quick("--help", Bound(18, 290, "")),
-    quick("run read", Bound(137, 85_000)),
-    quick("why read --operation 103", Bound(201, 61_000)),
-    quick("grade", Bound(143, 200_000)),
+    quick("--help", Bound(18, 100, "")),
+    quick("run read", Bound(136, 85_000)),
+    quick("why read --operation 103", Bound(197, 61_000)),
+    pytest.param(command("grade read"), Bound(136, 47_000), id="grade read"),
+    quick("grade", Bound(137, 200_000)),
     slow(command("new store mine.py"), Bound(21, 450, ""), "new"),
     # The runs of a node are audited, and its own scenario is run too.
     slow(command("grade gossip --jobs 1"), Bound(322, 750_000), "grade a node"),

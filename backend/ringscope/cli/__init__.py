@@ -7,6 +7,10 @@ The exit code is 0 for a pass, 1 if points were lost or a guarantee was violated
 input, and 130 after Ctrl-C.
 """
 
-from ringscope.cli.group import main
+from ringscope.support.parallel.start import import_and_freeze
+
+import_and_freeze("ringscope.cli.group")
+
+from ringscope.cli.group import main  # noqa: E402
 
 __all__ = ["main"]

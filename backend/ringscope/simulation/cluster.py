@@ -13,6 +13,8 @@ ticks, nothing else affects the membership protocol. Compiled code computes its 
 of such ticks at once; see `Cluster.advance`.
 """
 
+__lazy_modules__ = ["ringscope.simulation.snapshot"]
+
 from collections import defaultdict
 from collections.abc import Collection, Iterable, Mapping, Sequence
 from itertools import groupby

@@ -1,5 +1,7 @@
 """Helpers for inspecting the classes that users write: nodes, workloads and measures."""
 
+__lazy_modules__ = ["copy"]
+
 import ast
 from collections.abc import Hashable, Mapping
 from contextlib import suppress

@@ -1,5 +1,7 @@
 """Compute the official grade: apply the course's rules to a run's log, and combine the grades."""
 
+__lazy_modules__ = ["ringscope.simulation.determinism"]
+
 import re
 from collections.abc import Iterable, Mapping, Sequence
 from typing import Literal, cast
@@ -112,7 +114,7 @@ def void_if_not_repeatable(
     The code is invalid if, for example, its peers share state or behave nondeterministically. For
     valid code, `results` is returned unchanged.
     """
-    if complaint := complaint_after(scenario):
+    if scenario.code is not None and (complaint := complaint_after(scenario)):
         return [_without_points(result.check, complaint) for result in results]
     return results
 

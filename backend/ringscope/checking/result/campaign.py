@@ -5,6 +5,8 @@ in the order of the course's grading scripts, as users see them, and not by scen
 replace the points of one scenario, use `sections_by_scenario` and `with_sections`.
 """
 
+__lazy_modules__ = ["ringscope.checking.course.stopped_run"]
+
 import dataclasses
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence

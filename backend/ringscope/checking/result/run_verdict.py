@@ -5,6 +5,12 @@ scenario with expectations has a check for each of them instead of those points.
 has a check for each property, such as linearizability.
 """
 
+__lazy_modules__ = [
+    "ringscope.checking.audit.experiments",
+    "ringscope.checking.course.counted_mp1",
+    "ringscope.checking.course.stopped_run",
+]
+
 from collections.abc import Sequence
 from contextlib import closing
 from functools import partial

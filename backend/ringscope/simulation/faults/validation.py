@@ -11,6 +11,8 @@ at tick 50, and a user appends a crash of peer 3 at tick 40. The file stays vali
 rejected only when the run reaches it. Actions injected into a running simulation count as appended.
 """
 
+__lazy_modules__ = ["copy"]
+
 from collections.abc import Callable, Hashable, Sequence
 from contextlib import nullcontext, suppress
 from copy import copy

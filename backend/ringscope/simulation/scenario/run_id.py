@@ -4,6 +4,8 @@ A run is identified by its scenario, seed, rules and injected actions. Every run
 interactive one, can be written as one `.conf` that has the same id.
 """
 
+__lazy_modules__ = ["base64", "zlib"]
+
 from base64 import urlsafe_b64encode
 from bisect import bisect_right
 from collections.abc import Iterable, Sequence
