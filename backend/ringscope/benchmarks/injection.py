@@ -23,7 +23,7 @@ def injection(bench: Bench) -> None:
         (long / _MANY_ACTIONS) / (short / _FEW_ACTIONS)
         for short, long in zip(few, many, strict=True)
     ]
-    note = "time for each of 1,000 actions, relative to each of 100; 1 is in proportion"
+    note = f"time for each of {_MANY_ACTIONS:,} actions, relative to each of {_FEW_ACTIONS}"
     bench.add("injection.growth", "times", ratios, note)
 
 

@@ -2,7 +2,6 @@
 
 __lazy_modules__ = [
     "ringscope.checking.history",
-    "ringscope.checking.history.measures",
     "ringscope.notebook.sweep",
     "ringscope.simulation.run_name",
     "ringscope.simulation.scenario",

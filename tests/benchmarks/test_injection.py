@@ -1,0 +1,15 @@
+"""The benchmark of injected actions compares the time for each action."""
+
+import pytest
+from tests.benchmarks.conftest import by_name
+
+from ringscope.benchmarks import injection
+
+
+@pytest.mark.slow
+def test_growth_of_injection_is_relative_to_the_number_of_actions(bench, monkeypatch):
+    monkeypatch.setattr(injection, "_FEW_ACTIONS", 2)
+    monkeypatch.setattr(injection, "_MANY_ACTIONS", 8)
+    injection.injection(bench)
+    # On the fake clock, both runs take equally long.
+    assert by_name(bench)["injection.growth"].median == 2 / 8
