@@ -72,7 +72,7 @@ _NO_TURNS = TickResults(counts=[[0, 0, 0]], changes={})
 _LEAVE_CLEANUP_PERIODS = 2
 
 
-class _DueAction(msgspec.Struct, frozen=True):
+class _DueAction(msgspec.Struct, frozen=True, gc=False):
     """A scheduled action. `is_injected` is False if it comes from the scenario."""
 
     action: Action

@@ -1,14 +1,14 @@
 """Write a run's output folder: the three logs of the course's program, and a recording."""
 
 from collections.abc import Iterable
-from contextlib import ExitStack, suppress
+from contextlib import ExitStack, nullcontext, suppress
 from pathlib import Path
 
 from ringscope.analysis.exports.message_counts import MessageCounts
 from ringscope.analysis.exports.recording import EventRecorder
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.observed_run import EventObserver
+from ringscope.simulation.observed_run import EventObserver, deferred_gc
 from ringscope.simulation.scenario import Scenario, ScenarioError
 from ringscope.simulation.scenario.recorded import load_run
 from ringscope.support.output import check_output, writing_log
@@ -40,7 +40,9 @@ def write_run(
     store = scenario.crud_test is not None
     # Users' nodes send all their messages in the store's layer.
     counts = MessageCounts(store or scenario.membership == "NODE")
-    with ExitStack() as files:
+    # A user's code may create reference cycles in every tick, which would fill a long run's memory.
+    collector = nullcontext() if scenario.code else deferred_gc()
+    with collector, ExitStack() as files:
         files.enter_context(writing_log(folder / "dbg.log"))
         log = files.enter_context(open(folder / "dbg.log", "w", encoding="utf-8", newline="\n"))
         all_observers: list[EventObserver] = [DebugLog(store, log), counts, *observers]

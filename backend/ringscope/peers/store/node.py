@@ -289,21 +289,21 @@ class KeyValueNode:
         queries: list[Envelope[Any]] = []
         forwarded: list[Envelope[Any]] = []
         for envelope in inbox:
-            kind = type(envelope[2])
-            if kind is QueryRequest:
-                queries.append(envelope)
-            elif kind is WriteRequest:
-                writes.append(envelope)
+            source, _, message = envelope
             # Half of all messages are replies, so we save the call of a handler.
-            elif type(envelope[2]) is Reply:
-                if ended := self.coordinator.on_reply(envelope[0], envelope[2], now):
+            if type(message) is Reply:
+                if ended := self.coordinator.on_reply(source, message, now):
                     self._report(now, ended)
                 elif self._catch_up.writes:
-                    self._catch_up.on_reply(envelope[0], envelope[2])
-            elif type(envelope[2]) is Relay and type(envelope[2].message) is Transfer:
+                    self._catch_up.on_reply(source, message)
+            elif type(message) is QueryRequest:
+                queries.append(envelope)
+            elif type(message) is WriteRequest:
+                writes.append(envelope)
+            elif type(message) is Relay and type(message.message) is Transfer:
                 forwarded.append(envelope)
             else:
-                self._handlers[kind](now, envelope[0], envelope[2])
+                self._handlers[type(message)](now, source, message)
         if (hand_over.pending.bounds or hand_over.uninformed) and not self.decommission:
             wake = hand_over.run_due(now, self._send)
         if self._parked:
