@@ -107,7 +107,7 @@ def test_the_targets_of_the_comparison_are_set() -> None:
         "ratio.scenario.10": 4,
         "ratio.scenario.100": 30,
         "ratio.scenario.160": 42,
-        "ratio.store.9000": 0.6,
+        "ratio.store.9000": 1,
         "ratio.campaign": 3,
     }
 

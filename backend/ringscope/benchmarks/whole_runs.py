@@ -21,7 +21,7 @@ from pathlib import Path
 import ringscope
 from ringscope.actions.operations import ClientOperation, Create, Read, Update
 from ringscope.analysis.exports.run_folder import write_run
-from ringscope.benchmarks.measure import Bench, frozen_gc
+from ringscope.benchmarks.measure import Bench, frozen_gc, in_turns
 from ringscope.benchmarks.reference import INSERTS, Reference, ReferenceFailedError, conf, rebuild
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.course.official import combine, grade_run, read_log
@@ -115,6 +115,9 @@ def store(bench: Bench) -> None:
     The difference in time is the cost of the extra creates. The C++ program is rebuilt for each
     number of creates, unless `--reference-9000` names a suitable build. If `bench` has no C++
     program, nothing is measured.
+
+    The ratio holds only for this C++ solution, because solutions differ severalfold in the time of
+    a create. It also falls on a busy machine, where our larger heap suffers more from cache misses.
     """
     if bench.reference is None:
         return
@@ -136,14 +139,14 @@ def store(bench: Bench) -> None:
         for warm_up in (*ours, *theirs):
             warm_up()
         done = large.created(_reference_folder(bench, large, peers))
+        sides = [partial(_time_difference, timers) for timers in (ours, theirs)]
         with frozen_gc():
-            turns = [
-                (_time_difference(ours), _time_difference(theirs)) for _ in range(bench.scale.turns)
-            ]
+            # One turn can take half as long again as the next, so the median needs more samples.
+            our_seconds, their_seconds = in_turns(sides, 3 * bench.scale.turns)
     except ReferenceFailedError as failure:
         bench.miss(f"ratio.{name}", str(failure))
         return
-    _report_store_rates(bench, name, turns, done)
+    _report_store_rates(bench, name, list(zip(our_seconds, their_seconds, strict=True)), done)
 
 
 def _report_store_rates(
