@@ -331,16 +331,17 @@ def program(studio: Studio) -> None:
     studio.save("program")
 
 
-def experiment(studio: Studio) -> None:
-    """The second sweep of "Measure in a notebook", as the dashboard draws it."""
-    studio.serve()
-    text = "MAX_NNB: 20\nTICKS: 200\nAT 50 DROP 0.3\n"
-    run = studio.post("/runs", name="loss", text=text, paused=True)["id"]
-    sweep = "x=T_FAIL&x-values=3,5,10&seeds=20"
-    studio.page.set_viewport_size({"width": 1280, "height": 1200})
-    studio.page.goto(f"{studio.address}/experiment?run={run}&{sweep}")
-    expect(studio.page.get_by_role("heading", name="60 runs of loss", exact=True)).to_be_visible()
-    studio.save("false-alarms", studio.page.locator("[data-chart='False suspicions']"))
+def lab_report(studio: Studio) -> None:
+    """The plot of "Measure in a notebook", from the tutorial's own cell."""
+    text = (ROOT / "docs/tutorials/measure.md").read_text("utf-8")
+    [cell] = re.findall(r"^import plotly.*?(?=^```)", text, re.DOTALL | re.MULTILINE)
+    script = studio.folder / "lab.py"
+    script.write_text(f"{cell}plot.write_html('lab.html')\n", "utf-8")
+    subprocess.run([sys.executable, script], cwd=studio.folder, check=True)
+    studio.page.set_viewport_size({"width": 800, "height": 560})
+    studio.page.goto((studio.folder / "lab.html").as_uri())
+    expect(studio.page.locator(".legend")).to_be_visible()
+    studio.save("lab-report")
 
 
 def views(studio: Studio) -> None:
@@ -396,7 +397,7 @@ def jupyter(studio: Studio) -> None:
         studio.save("jupyter")
 
 
-TUTORIALS = first_ten_minutes, template, own_mp2, split, detector, store, lock, program, experiment
+TUTORIALS = first_ten_minutes, template, own_mp2, split, detector, store, lock, program, lab_report
 SCENES: dict[str, Callable[[Studio], None]] = {
     scene.__name__: scene
     for scene in (tour, *TUTORIALS, views, lost_keys, chord, grade_book, jupyter)
