@@ -1,5 +1,6 @@
 """Any function from a run to a dict is a measure."""
 
+import json
 import subprocess
 import sys
 from dataclasses import dataclass
@@ -84,6 +85,7 @@ def test_results_of_numpy_and_pandas_are_the_same_after_resuming(tmp_path: Path)
     ("result", "error", "message"),
     [
         (lambda run: 3, TypeError, "must return a dict such as .*, found 3"),
+        (lambda run: run.series, TypeError, "must return a dict such as .*DataFrame"),
         (lambda run: {"all": run.series}, TypeError, "column all must be a number.*DataFrame"),
         (lambda run: {}["absent"], KeyError, "absent"),
         (lambda run: next(iter([])), RuntimeError, "StopIteration"),
@@ -117,6 +119,18 @@ def test_changed_function_or_first_tick_does_not_reuse_results(tmp_path: Path, c
     assert resumed("FACTOR = 3; measure = lambda run: f(run, 5)") == (15, True)
     assert resumed("measure = rs.measures.availability(since=20)")[0] > 0
     assert pd.isna(resumed("measure = rs.measures.availability(since=50)")[0])
+
+
+@pytest.mark.slow
+def test_input_of_a_function_is_what_it_reads_but_not_what_its_run_reads(tmp_path: Path) -> None:
+    def judged(run: rs.Run) -> dict[str, Any]:
+        return {"outcome": run.verdict.outcome, "peers": rs.load(other).peers}
+
+    other = tmp_path / "other.conf"
+    other.write_text("MAX_NNB: 4\n")
+    rs.sweep(SMALL, judged, seed=1, node="store", resume=tmp_path / "kept")
+    _, _, inputs = json.loads((tmp_path / "kept").read_text("utf-8").splitlines()[0])
+    assert [key for key in inputs if key.startswith("file:")] == [f"file:{other}"]
 
 
 SCRIPT = f"""

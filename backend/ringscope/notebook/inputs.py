@@ -55,6 +55,7 @@ _BOUNDARIES = frozenset({
     __name__, "ringscope.notebook.resuming", "ringscope.notebook.sweep",
     "importlib._bootstrap", "importlib._bootstrap_external", "linecache",
 })  # fmt: skip
+_RUN_MODULE = "ringscope.notebook.run"
 
 _lock = Lock()
 #: The recorders whose `recording` block is running, in any thread.
@@ -116,7 +117,9 @@ class InputRecorder:
             module = str(frame.f_globals.get("__name__"))
             # A script's top level is below every call in its main thread, even those of a server.
             is_top_level = module == "__main__" and frame.f_code.co_name == "<module>"
-            if module in _BOUNDARIES or is_top_level:
+            # A measure may use `run.verdict`, for which Ringscope reads its own caches.
+            is_in_run = module == _RUN_MODULE and frame.f_code.co_qualname.startswith("Run")
+            if module in _BOUNDARIES or is_top_level or is_in_run:
                 return False
             if is_own(module) or module.partition(".")[0] in self._packages:
                 return True

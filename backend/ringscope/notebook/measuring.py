@@ -133,7 +133,8 @@ def _call_without_stopping(function: MeasureFunction, run: Run) -> object:
 
 def _read_columns(result: Any) -> Numbers:
     """Convert a function's result to plain values, which are the same in a file of results."""
-    if not hasattr(result, "items"):
+    is_table = getattr(result, "ndim", 1) > 1  # A pandas `Series` is as good as a dict.
+    if is_table or not hasattr(result, "items"):
         raise TypeError(
             f"a measure must return a dict such as {{'crashes': 3}}, found {_describe(result)}"
         )
