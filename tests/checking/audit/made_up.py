@@ -79,7 +79,7 @@ ASSIGNMENT = {"node": OnRing, "is_course_test": True}
 @cache
 def scenario_of(node=None, settings=""):
     text = f"MAX_NNB: 5\nTICKS: {TICKS}\nVIRTUAL_NODES: 2\n{settings}"
-    scenario, _ = load_quietly(text, "", {"node": node})  # This skips the test of determinism.
+    scenario = load_quietly(text, "", {"node": node}).scenario  # This skips the determinism check.
     return scenario
 
 

@@ -53,7 +53,7 @@ class Choosy(Mirror):
 def recorded(lines, node=Mirror, peers=3, **settings):
     """Return the record of a run of 40 ticks, and a cluster that can continue the run."""
     text = f"MAX_NNB: {peers}\nTICKS: 40\n{lines}"
-    scenario, _ = load_quietly(text, "", {"node": node, **settings})
+    scenario = load_quietly(text, "", {"node": node, **settings}).scenario
     run = RunRecord(scenario, is_course_test=False)
     cluster = Cluster(lengthen(scenario), trace=False)
     dispatcher = EventDispatcher(run.observers)

@@ -9,7 +9,7 @@ def verdicts(timeline, node=None, peers=3, ticks=200, head=""):
     lines = "".join(f"AT {line.strip()}\n" for line in timeline.split(";") if line.strip())
     text = f"MAX_NNB: {peers}\nTICKS: {ticks}\n{head}{lines}"
     # `rs.load` would also test the node's determinism, which takes longer than the run itself.
-    scenario, _ = load_quietly(text, "", {"node": node})
+    scenario = load_quietly(text, "", {"node": node}).scenario
     return {verdict.name: verdict for verdict in rs.judge_run(scenario, 1)}
 
 
