@@ -11,4 +11,6 @@ Start with `assessment`, which gives the answer for a single run as a `Tolerance
 4. `attribution` compares that harm with a control, which is the run without the user's faults.
 5. `earlier_bugs` adds a bug that a later write or fault has hidden.
 6. Without harm, `survival` decides whether there is enough evidence.
+
+`saved_states` and `known_answers` keep each episode from repeating the work of the earlier ones.
 """

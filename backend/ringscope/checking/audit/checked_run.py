@@ -73,8 +73,8 @@ class CheckedRun:
         self._without = without
         self._original = original
         # A control's copies have the same past as the original's, up to its first missing fault.
-        self._copies: SavedStates = original._copies if original else SavedStates(record.injected)
-        self._control_states = SavedStates(record.injected)
+        self._copies: SavedStates = original._copies if original else SavedStates()
+        self._control_states = SavedStates()
         # A cluster that only lends its actions to copies, by the number of injected actions.
         self._unstarted: dict[int, Cluster] = {}
         self._controls: dict[Hashable, None] = {}  # The last used name comes last.

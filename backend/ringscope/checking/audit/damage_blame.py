@@ -7,6 +7,7 @@ from collections import defaultdict
 from collections.abc import Sequence
 from functools import cached_property
 from heapq import merge
+from typing import NamedTuple
 
 from ringscope.checking.audit.assignment import exempt_outdated_answer, find_small_ring
 from ringscope.checking.audit.exemptions.evidence import Evidence
@@ -32,6 +33,11 @@ _MIN_EXAMINED_KEYS = 3
 _EVENTS_PER_STEP = 500
 
 
+class _ObservedCopy(NamedTuple):
+    record: RunRecord
+    lacks_progress: bool
+
+
 class DamageBlame:
     """Applies the exemptions to the answers in a copy of the run of `real`.
 
@@ -48,18 +54,19 @@ class DamageBlame:
         self._examined = {} if scenario.code else real.known_answers.examined
         self._exemptions = list_exemptions(real, tick)
         self._scenario = scenario
-        self._record = RunRecord(scenario, is_course_test=real.is_course_test)
+        self._is_course_test = real.is_course_test
         self._promised = {prop.name for prop in properties_of(scenario)}
-        self._monitor, self._observers = new_monitor(scenario, only="progress")
         self._most_keys = max(_MIN_EXAMINED_KEYS, _MAX_EXAMINED_PAIRS // scenario.peers**2)
 
-    def _load_record(self) -> Steps[None]:
-        """Pass the whole copy to the record and the monitor, which only a silence needs."""
+    def _observe_copy(self) -> Steps[_ObservedCopy]:
+        record = RunRecord(self._scenario, is_course_test=self._is_course_test)
+        monitor, observers = new_monitor(self._scenario, only="progress")
         events = [*self._earlier, *self._later]
-        dispatcher = EventDispatcher([self._record, *self._observers])
+        dispatcher = EventDispatcher([record, *observers])
         for first in range(0, len(events), _EVENTS_PER_STEP):
             dispatcher.dispatch(events[first : first + _EVENTS_PER_STEP])
             yield 1.0
+        return _ObservedCopy(record, lacks_progress=monitor.status("progress") == "violated")
 
     @cached_property
     def _indexes(self) -> dict[str | None, list[int]]:
@@ -81,11 +88,14 @@ class DamageBlame:
         """Return the finding for the worst of the `damaged` keys. Its text has only a note."""
         findings = []
         ordered = sorted(damaged, key=lambda key: (not key.is_invented, key.state == "unanswered"))
-        del ordered[self._most_keys :]
-        if any(checked.state == "unanswered" for checked in ordered):
-            yield from self._load_record()
-        for checked in ordered:
-            findings.append(_with_key(self._examine(checked), checked))
+        copy = None  # Observing the whole copy is slow, and only a silence needs it.
+        for checked in ordered[: self._most_keys]:
+            if checked.read and checked.state == "unanswered":
+                copy = copy or (yield from self._observe_copy())
+                finding = self._examine_silence(checked.read, copy)
+            else:
+                finding = self._examine(checked)
+            findings.append(_with_key(finding, checked))
             if findings[-1].result == "broken":
                 break
             yield 1.0
@@ -105,8 +115,6 @@ class DamageBlame:
         read = checked.read
         if read is None:
             return _exempt(Limit("coordinator-down", "no member was left that a client could ask"))
-        if checked.state == "unanswered":
-            return self._examine_silence(read)
         if checked.is_allowed:
             return _exempt(Limit("lost-holders", "the peer that had confirmed a write has stopped"))
         guarantee = "consistency"
@@ -147,18 +155,18 @@ class DamageBlame:
         violation = with_exemption(violation, run, self._exemptions)
         return exempt_outdated_answer(violation, run)
 
-    def _examine_silence(self, read: OperationEnded) -> Finding:
-        for entry in reversed(self._record.unanswered):
+    def _examine_silence(self, read: OperationEnded, copy: _ObservedCopy) -> Finding:
+        for entry in reversed(copy.record.unanswered):
             if entry.operation.transaction != read.transaction:
                 continue
-            if limit := find_small_ring(self._record, entry.tick, entry.operation) or entry.limit:
+            if limit := find_small_ring(copy.record, entry.tick, entry.operation) or entry.limit:
                 return _exempt(limit)
         # Faults that can make the copies of a key differ or vanish can also prevent a quorum.
         if exemption := self._examine_answer(read).excuse_name:
             return _exempt(limit_of(exemption, read.key))
         # A store on the ring could reach a quorum, or else the timeout would have had a limit.
         is_on_ring = self._scenario.code is not None and self._scenario.capabilities.uses_ring
-        if is_on_ring or self._monitor.status("progress") == "violated":
+        if is_on_ring or copy.lacks_progress:
             return Finding(DAMAGED_KEYS, "broken", "", guarantee="progress")
         return Finding(DAMAGED_KEYS, "unchecked", "")
 

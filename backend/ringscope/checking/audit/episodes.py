@@ -19,7 +19,8 @@ from ringscope.checking.properties.property import Disturbances, recovery_limits
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.faults.peers import Crash
 
-#: Each episode costs a replay. So the last one stays open, and takes in all later faults.
+#: With a user's code, each episode costs a replay from tick 0, and each answer is sent with every
+#: grade of a live run. So the last episode stays open, and takes in all later faults.
 MAX_EPISODES = 50
 #: The properties that describe the current state of the peers, and so can recover.
 STATE_PROPERTIES = (

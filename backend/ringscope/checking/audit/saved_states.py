@@ -7,13 +7,12 @@ Only the built-in store can be saved (`Capabilities.can_be_copied`). Other copie
 """
 
 import pickle
-from collections.abc import Collection, Sequence
+from collections.abc import Collection
 from contextlib import suppress
 from io import BytesIO
 from typing import Any, NamedTuple
 
 from ringscope.actions.action import Action
-from ringscope.checking.audit.record import count_before
 from ringscope.checking.properties import PropertyChange
 from ringscope.checking.properties.single_copy import Call
 from ringscope.events import Event
@@ -32,15 +31,15 @@ _SHARED_TYPES = Event, Action, Call, PropertyChange, Scenario
 class _Past(NamedTuple):
     """Identifies the first `tick` ticks of a run. Two copies with equal pasts have equal states.
 
-    Attributes:
-        without: The actions before `tick` that the copy has left out.
-        injected: The number of injected actions before `tick`. A control may run ahead of a live
-            run, and so miss an action that is injected later.
+    `without` has the actions before `tick` that the copy has left out.
     """
 
     tick: int
     without: frozenset[Action]
-    injected: int
+
+    @classmethod
+    def of(cls, tick: int, without: Collection[Action]) -> "_Past":
+        return cls(tick, frozenset(action for action in without if action.tick < tick))
 
 
 class SavedObservers:
@@ -75,22 +74,20 @@ class SavedState(NamedTuple):
 
 
 class SavedStates:
-    """The most recently used states of copies of one run.
+    """The most recently used states of copies of one run."""
 
-    Args:
-        injected: The run's injected actions in order of time. The list may grow.
-    """
-
-    def __init__(self, injected: Sequence[Action]) -> None:
-        self._injected = injected
+    def __init__(self) -> None:
         # The last used state comes last.
         self._states: dict[_Past, SavedState] = {}
 
     def save(self, copy: Cluster, without: Collection[Action], observers: object = None) -> None:
-        """Save the state of `copy`, which leaves out the actions `without`, and its `observers`."""
+        """Save the state of `copy`, which leaves out the actions `without`, and its `observers`.
+
+        The copy must not be ahead of a live run, whose user can still inject an action.
+        """
         if not copy.capabilities.can_be_copied or copy.size > _MAX_SAVED_PEERS:
             return
-        past = self._describe_past(copy.tick, without)
+        past = _Past.of(copy.tick, without)
         if past not in self._states:
             # A very long chain of dependent writes may be nested too deeply for `pickle`.
             with suppress(RecursionError):
@@ -101,13 +98,9 @@ class SavedStates:
     def find(self, without: Collection[Action], tick: int) -> SavedState | None:
         """Return the latest state up to `tick` that the run without these actions has, if any."""
         earlier = (past for past in self._states if past.tick <= tick)
-        fitting = [past for past in earlier if past == self._describe_past(past.tick, without)]
+        fitting = [past for past in earlier if past == _Past.of(past.tick, without)]
         if not fitting:
             return None
         latest = max(fitting, key=lambda past: past.tick)
         self._states[latest] = self._states.pop(latest)
         return self._states[latest]
-
-    def _describe_past(self, tick: int, without: Collection[Action]) -> _Past:
-        left_out = frozenset(action for action in without if action.tick < tick)
-        return _Past(tick, left_out, count_before(self._injected, tick))
