@@ -12,6 +12,7 @@ TINY = Scale(
     repeats=2, turns=2, versus=(10,), inserts=300, groups=(4, 8), huge=0, whole_run=10,
     profiled=(4,), ticks=30, operations=(6, 12), campaign=2, seeds=1, schedules=2, drawn=(4,),
     viewers=2, phones=3, seconds=0.3, page_peers=4, triad=8_000, waits=2, sound_schedules=1,
+    faults=(0, 1),
 )  # fmt: skip
 
 #: Shell that logs ``$inserts`` successful creates, as the course's program does.

@@ -108,9 +108,9 @@ def bench(
 ) -> None:
     """Measure how fast Ringscope is, on its own and against the course's program.
 
-    Benchmarks: scenario, store, campaign, membership, operations, grading, logs, search, nodes,
-    bugs, mutants, alarms, frames, viewers, lecture, abuse, stored, injection, rewind, page, cold,
-    waits, stages.
+    Benchmarks: scenario, store, campaign, membership, operations, grading, logs, results, search,
+    nodes, bugs, mutants, alarms, frames, viewers, lecture, abuse, stored, injection, rewind, page,
+    cold, waits, stages.
 
     By default, all benchmarks run except bugs, mutants, alarms and stored. With --against, the
     default is to run only waits, rewind and page.
