@@ -274,6 +274,7 @@ describe("checking while the user types", () => {
   afterEach(() => void vi.useRealTimers());
   const checked = (run_id: string): CheckedConf => ({
     constants: [],
+    names: [],
     notes: [],
     problems: [],
     run_id,

@@ -92,3 +92,31 @@ def test_the_constants_of_a_node_are_varied_as_other_settings_are(
     expect(conclusion).to_contain_text(re.compile("both instead of push for MODE, .*sent rise"))
     page.get_by_role("combobox", name="Scenario").select_option("crash")
     expect(page.get_by_label("Vary")).to_have_value("T_FAIL")
+
+
+def test_names_of_an_edited_scenario_are_varied_and_stay_in_the_link(
+    open_page: OpenPage, run_at: RunAt, address: str
+) -> None:
+    page = open_page(run_at(10, CRASH, "crash"))
+    open_scenario(page)
+    page.get_by_role("textbox", name="Scenario as text").fill(CRASH + "AT 20 DROP $loss\n")
+    page.get_by_role("link", name="try several numbers in an experiment").click()
+    expect(page.get_by_label("Vary")).to_have_value("$loss")
+    page.get_by_role("textbox", name="Scenario as text").fill(CRASH + "AT $start DROP $loss\n")
+    page.get_by_label("Value of $start").fill("10")
+    page.get_by_label("Values").fill("0, 50%")
+    page.get_by_label("Seeds").fill("1")
+    page.keyboard.press("Enter")
+    expect(page).to_have_url(re.compile("seeds=1"))
+    assert serious(page) == []
+
+    page.reload()
+    expect(page.get_by_role("heading", name="2 runs of crash", exact=True)).to_be_visible()
+    with page.expect_download() as saved:
+        page.get_by_role("button", name="Download").click()
+    rows = csv.DictReader(saved.value.path().read_text().splitlines())
+    assert [row["loss"] for row in rows] == ["0", "0.5"]
+    page.locator("[data-chart] [data-point]").nth(1).click()
+    expect(page.get_by_role("banner")).to_contain_text("$loss 50%, seed 1")
+    run = page.request.get(page.url.split("?")[0].replace(address, f"{address}/api")).json()
+    assert "AT 10 DROP 0.5\n" in run["conf"]

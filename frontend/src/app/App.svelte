@@ -60,9 +60,11 @@
     </Lazy>
   {/key}
 {:else if route?.name === "experiment"}
-  <Lazy code={import("../experiment/ExperimentPage.svelte")} {onshown}>
-    {#snippet children(Page)}<Page {route} />{/snippet}
-  </Lazy>
+  {#key route}
+    <Lazy code={import("../experiment/ExperimentPage.svelte")} {onshown}>
+      {#snippet children(Page)}<Page {route} />{/snippet}
+    </Lazy>
+  {/key}
 {:else if route?.name === "play"}
   {#key route.packed}
     <Lazy code={import("./SharedRunPage.svelte")} {onshown}>

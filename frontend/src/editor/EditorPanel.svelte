@@ -1,7 +1,8 @@
 <script lang="ts">
   /** A scenario editor with the list of errors in the text, and buttons to run, save and download the scenario. */
   import { MAX_LINK_LENGTH, encodeLink } from "../routing/shareLink";
-  import { lastTickOf, formatUrl } from "../routing/routes";
+  import { follow, router } from "../routing/router.svelte";
+  import { experimentWithText, lastTickOf, formatUrl } from "../routing/routes";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
   import { onDestroy, tick as settled } from "svelte";
   import { freeName, readScenarios, ApiError, storeScenario } from "../run/api";
@@ -50,6 +51,13 @@
 
   const tick = $derived(run?.cursor ?? null);
   const problems = $derived(checker.checkedText === draft.text ? (checker.result?.problems ?? []) : []);
+
+  const experiment = $derived(experimentWithText(draft.name, draft.text));
+
+  function openExperiment() {
+    router.go(experiment);
+    scenarioLoader.faulty = scenarioLoader.rejected = null;
+  }
 
   /** The first action that the edits change. Null if there is no run or no change, or if a setting was changed. */
   const divergence = $derived(run && findDivergence(draft.runText, draft.text));
@@ -143,6 +151,14 @@
     />
   </div>
   <ProblemList {checker} {draft} goTo={(line) => codeField?.goTo(line)} />
+  {#if checker.result?.names.length}
+    <p class="small">
+      Replace each name with a number, or
+      <a href={formatUrl(experiment)} onclick={(event) => follow(event, openExperiment)}>
+        try several numbers in an experiment
+      </a>.
+    </p>
+  {/if}
   {#if checker.constants.length}<NodeSettings {draft} constants={checker.constants} />{/if}
   <div class="row">
     <button

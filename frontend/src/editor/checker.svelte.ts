@@ -3,7 +3,7 @@ import { checkText, ApiError } from "../run/api";
 import type { CheckedConf, NodeSetting } from "../wire";
 
 /** Milliseconds without input before a text is checked. */
-const DEBOUNCE_MS = 250;
+export const DEBOUNCE_MS = 250;
 
 /** Holds the latest validation result for a scenario's text. Responses to outdated requests are ignored. */
 export class Checker {
@@ -12,6 +12,8 @@ export class Checker {
   checkedText = $state("");
   /** The node's constants from the last valid text, so that their form stays visible while the text has an error. */
   constants: readonly NodeSetting[] = $state.raw([]);
+  /** The names such as `loss` that need a number. Like `constants`, they stay while the text has another error. */
+  names: readonly string[] = $state.raw([]);
   /** The error message if the request itself failed, or else an empty string. */
   failed = $state("");
   private timer: ReturnType<typeof setTimeout> | undefined;
@@ -26,6 +28,12 @@ export class Checker {
     this.timer = setTimeout(() => void this.send(name, text, request), DEBOUNCE_MS);
   }
 
+  /** Check `text` without a delay. */
+  checkNow(name: string, text: string): Promise<void> {
+    clearTimeout(this.timer);
+    return this.send(name, text, ++this.requests);
+  }
+
   close(): void {
     clearTimeout(this.timer);
     this.requests += 1;
@@ -36,7 +44,8 @@ export class Checker {
       const result = await this.ask(name, text);
       if (request !== this.requests) return;
       [this.result, this.checkedText, this.failed] = [result, text, ""];
-      if (!result.problems.length) this.constants = result.constants;
+      if (!result.problems.length || result.names.length)
+        [this.constants, this.names] = [result.constants, result.names];
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       if (request === this.requests) this.failed = error.problem.detail || error.problem.title;

@@ -2,20 +2,23 @@
   /**
    * The experiment page, which runs a scenario with several values of a setting and many seeds.
    *
+   * A name in the scenario's text, such as `$loss`, is varied like a setting, or else needs one value.
    * If the URL includes the number of seeds, the experiment starts as soon as the page opens.
    */
-  import { onMount, untrack } from "svelte";
+  import { onDestroy, onMount, untrack } from "svelte";
+  import { Checker } from "../editor/checker.svelte";
+  import { Draft } from "../editor/draft.svelte";
   import { router } from "../routing/router.svelte";
   import type { ExperimentRoute } from "../routing/routes";
-  import { ApiError, checkText, readRun, readScenarios, readWords } from "../run/api";
-  import { namesNode } from "../run/confSettings";
+  import { ApiError, readRun, readScenarios, readWords } from "../run/api";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
   import Header from "../ui/Header.svelte";
-  import type { ConfWord, NodeSetting, Problem, RunInfo, ScenarioInfo } from "../wire";
+  import type { ConfWord, Problem, RunInfo, ScenarioInfo } from "../wire";
   import { type Design, Experiment } from "./experiment.svelte";
   import ExperimentResults from "./ExperimentResults.svelte";
   import { READY_QUESTIONS, READY_SEEDS, type ReadyQuestion } from "./questions";
-  import { settingTitle } from "./settingNames";
+  import ScenarioLines from "./ScenarioLines.svelte";
+  import { isName, settingTitle } from "./settingNames";
   import { MAX_VALUES, parseValues, suggestedValues } from "./values";
 
   let { route }: { route: ExperimentRoute } = $props();
@@ -24,33 +27,49 @@
   /** An experiment cannot vary these settings. */
   const FIXED_SETTINGS = ["SEED", "NODE", "POINTS"];
   const initialRoute = untrack(() => route);
+  /** The value of `scenario` for the text in the URL. No stored scenario can have this name. */
+  const OWN_TEXT = "#";
+  const ownText = initialRoute.conf ? { name: initialRoute.scenario || "my-scenario", text: initialRoute.conf } : null;
   /** The name of the chosen scenario. An empty string stands for the scenario of the run given in the URL. */
-  let scenario = $state(initialRoute.scenario || (initialRoute.run ? "" : "msgdropsinglefailure"));
+  let scenario = $state(ownText ? OWN_TEXT : initialRoute.scenario || (initialRoute.run ? "" : "msgdropsinglefailure"));
   const fields = $state([
     { setting: initialRoute.x || "T_FAIL", text: initialRoute.xValues || suggestedValues(initialRoute.x || "T_FAIL") },
     { setting: initialRoute.by, text: initialRoute.byValues },
   ] as [{ setting: string; text: string }, { setting: string; text: string }]);
   let seeds = $state(initialRoute.seeds ?? DEFAULT_SEEDS);
+  /** The typed values of the names that are not varied. */
+  const numbers: Record<string, string> = $state(Object.fromEntries(new URLSearchParams(initialRoute.numbers)));
 
   let scenarios: readonly ScenarioInfo[] = $state.raw([]);
   let words: readonly ConfWord[] = $state.raw([]);
-  /** The configurable constants of the chosen scenario's node. */
-  let constants: readonly NodeSetting[] = $state.raw([]);
   let run = $state.raw<RunInfo | null>(null);
   let problem: Problem | null = $state.raw(null);
   let formError = $state("");
   let experiment = $state.raw<Experiment | null>(null);
-  const base = $derived(
-    scenario ? scenarios.find(({ name }) => name === scenario) : run && { name: run.name, text: run.conf },
-  );
+  const base = $derived.by(() => {
+    if (scenario === OWN_TEXT) return ownText;
+    return scenario ? scenarios.find(({ name }) => name === scenario) : run && { name: run.name, text: run.conf };
+  });
+  const draft = $derived(base && new Draft(base.name, base.text));
+  const checker = new Checker();
+  onDestroy(() => checker.close());
+  const names = $derived(checker.names.map((name) => `$${name}`));
+  /** A name such as `$keys` hides the setting `KEYS`. */
+  const isHidden = (setting: string) => checker.names.includes(setting.toLowerCase());
+  const constants = $derived(checker.constants.filter(({ name }) => !isHidden(name)));
+  const fixedNames = $derived(names.filter((name) => !fields.some(({ setting }) => setting === name)));
   const constantOf = (setting: string) => constants.find(({ name }) => name === setting);
   const settings = $derived(
-    words.filter(({ kind, word }) => kind === "key" && !FIXED_SETTINGS.includes(word) && !constantOf(word)),
+    words.filter(
+      ({ kind, word }) => kind === "key" && !FIXED_SETTINGS.includes(word) && !constantOf(word) && !isHidden(word),
+    ),
   );
   const answeredQuestion = $derived(
     READY_QUESTIONS.find(
       ({ scenario, setting }) =>
-        scenario === experiment?.design.name && setting === experiment.design.factors[0]!.setting,
+        scenario === experiment?.design.name &&
+        setting === experiment.design.factors[0]!.setting &&
+        scenarios.some(({ text }) => text === experiment!.design.text),
     ),
   );
 
@@ -62,8 +81,9 @@
         readWords(),
         initialRoute.run ? readRun(initialRoute.run) : null,
       ]);
-      await readConstants();
-      if (!initialRoute.x && constants[0]) choose(fields[0], constants[0].name);
+      await checkText();
+      const first = names[0] ?? constants[0]?.name;
+      if (!initialRoute.x && first) choose(fields[0], first);
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = error.problem;
@@ -76,22 +96,23 @@
           : new Experiment(design);
   });
 
-  async function readConstants() {
-    const requested = base;
-    const loaded =
-      requested && namesNode(requested.text) ? (await checkText(requested.name, requested.text)).constants : [];
-    if (requested === base) constants = loaded;
+  async function checkText() {
+    if (draft) await checker.checkNow(draft.name, draft.text);
   }
 
-  /** Load the constants of the newly chosen scenario, and reset each field whose setting is no longer offered. */
-  async function changeScenario() {
-    await readConstants().catch((error: unknown) => {
-      if (!(error instanceof ApiError)) throw error;
-      [constants, formError] = [[], error.message];
-    });
-    for (const [i, field] of fields.entries())
-      if (!constantOf(field.setting) && !settings.some(({ word }) => word === field.setting))
-        choose(field, i ? "" : (constants[0]?.name ?? "T_FAIL"));
+  /** Load the names and constants of the current text, and reset each field whose setting is no longer offered. */
+  async function followText() {
+    const hadNames = names.length > 0;
+    await checkText();
+    for (const [i, field] of fields.entries()) {
+      const { setting } = field;
+      if (names.includes(setting) || constantOf(setting) || settings.some(({ word }) => word === setting)) continue;
+      // The user has probably renamed the name, so its values stay.
+      if (isName(setting) && fixedNames[0]) field.setting = fixedNames[0];
+      else choose(field, i ? "" : (constants[0]?.name ?? "T_FAIL"));
+    }
+    // Whoever writes a first name wants to vary it.
+    if (!hadNames && fixedNames[0] && fixedNames.length === names.length) choose(fields[0], fixedNames[0]);
   }
 
   function choose(field: { setting: string; text: string }, setting: string) {
@@ -101,13 +122,16 @@
   /** Return the experiment that the form describes. If the form is invalid, show the error and return null. */
   function readForm(): Design | null {
     try {
-      if (!base) throw new RangeError(`There is no scenario ${scenario}. Choose another scenario.`);
+      if (!draft) throw new RangeError(`There is no scenario ${scenario}. Choose another scenario.`);
       if (fields[0].setting === fields[1].setting) throw new RangeError("Choose two different settings.");
       const factors = fields
         .filter(({ setting }) => setting)
         .map(({ setting, text }, i) => ({ setting, values: parseValues(text, MAX_VALUES[i]!, !!constantOf(setting)) }));
+      const missing = fixedNames.find((name) => !numbers[name]?.trim());
+      if (missing) throw new RangeError(`Enter a value for ${missing}, or vary it.`);
       formError = "";
-      return { name: base.name, text: base.text, factors, seeds };
+      const fixed = Object.fromEntries(fixedNames.map((name) => [name, numbers[name]!]));
+      return { name: draft.name, text: draft.text, factors, numbers: fixed, seeds };
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       formError = error.message;
@@ -117,14 +141,17 @@
 
   function runQuestion(question: ReadyQuestion) {
     [scenario, seeds] = [question.scenario, READY_SEEDS];
-    constants = [];
+    draft?.revert();
+    [checker.constants, checker.names] = [[], []];
     fields[0] = { setting: question.setting, text: question.values };
     fields[1] = { setting: "", text: "" };
     start();
+    void checkText();
   }
 
-  function submit(event: SubmitEvent) {
+  async function submit(event: SubmitEvent) {
     event.preventDefault();
+    if (checker.checkedText !== draft?.text) await followText();
     start();
   }
 
@@ -133,9 +160,12 @@
     if (!design) return;
     experiment = new Experiment(design);
     const [x, by] = fields;
+    const isOwnText = scenario === OWN_TEXT || draft!.isEdited;
     router.syncUrl({
       ...initialRoute,
-      scenario,
+      scenario: isOwnText ? design.name : scenario,
+      conf: isOwnText ? design.text : "",
+      numbers: new URLSearchParams(design.numbers).toString(),
       seeds,
       x: x.setting,
       xValues: x.text,
@@ -179,11 +209,15 @@
       <h2>Your own question</h2>
       <label>
         Scenario
-        <select bind:value={scenario} onchange={changeScenario}>
+        <select bind:value={scenario} onchange={followText}>
+          {#if ownText}<option value={OWN_TEXT}>{ownText.name}, your text</option>{/if}
           {#if run}<option value="">{run.name}, as in your run</option>{/if}
           {#each scenarios as { name }, i (i)}<option>{name}</option>{/each}
         </select>
       </label>
+      {#if draft}
+        {#key draft}<ScenarioLines {draft} {checker} isOpen={scenario === OWN_TEXT} onedit={followText} />{/key}
+      {/if}
       {#each fields as field, i (i)}
         {const word = $derived(settings.find(({ word }) => word === field.setting))}
         {const constant = $derived(constantOf(field.setting))}
@@ -192,6 +226,11 @@
             {i ? "A curve for each value of" : "Vary"}
             <select bind:value={field.setting} onchange={(event) => choose(field, event.currentTarget.value)}>
               {#if i}<option value="">no second setting</option>{/if}
+              {#if names.length}
+                <optgroup label="Names in the scenario">
+                  {#each names as name (name)}<option>{name}</option>{/each}
+                </optgroup>
+              {/if}
               {#if constants.length}
                 <optgroup label="Settings of the node">
                   {#each constants as { name } (name)}<option>{name}</option>{/each}
@@ -200,18 +239,23 @@
               {#each settings as { word } (word)}<option value={word}>{settingTitle(word)}</option>{/each}
             </select>
           </label>
-          {#if word || constant}
-            <p class="quiet small">{(constant ?? word)!.meaning}</p>
+          {#if word || constant || isName(field.setting)}
+            <p class="quiet small">
+              {(constant ?? word)?.meaning ?? `Each number replaces ${field.setting} in the scenario.`}
+            </p>
             <label>
               Values<input
                 required
                 autocomplete="off"
-                placeholder="{constant?.value ?? word!.example.split(': ')[1]}, …"
+                placeholder="{constant?.value ?? word?.example.split(': ')[1] ?? '1, 2'}, …"
                 bind:value={field.text}
               />
             </label>
           {/if}
         </fieldset>
+      {/each}
+      {#each fixedNames as name (name)}
+        <label>Value of {name}<input required autocomplete="off" maxlength="40" bind:value={numbers[name]} /></label>
       {/each}
       <label>Seeds for each point<input type="number" required min="1" step="1" bind:value={seeds} /></label>
       <button class="primary" disabled={!words.length}>Run the experiment</button>

@@ -5,12 +5,16 @@ import { scenarioLoader } from "../run/scenarioLoader.svelte";
 import { csvFile, download } from "../ui/download";
 import type { MeasuredRun } from "../wire";
 import { type Factor, runLabel } from "./curves";
+import { isName } from "./settingNames";
+import { numberOf } from "./values";
 
 /** The inputs of an experiment: a scenario's `name` and `text`, the settings to vary, and the number of seeds. */
 export interface Design {
   readonly name: string;
   readonly text: string;
   readonly factors: readonly Factor[];
+  /** The values of those names in `text` that are not varied. */
+  readonly numbers: Readonly<Record<string, string>>;
   readonly seeds: number;
 }
 
@@ -46,22 +50,26 @@ export class Experiment {
 
   /** Start one of the experiment's runs again with the same settings and seed, and open its page. */
   open(run: MeasuredRun): void {
-    const text = Object.entries(run.values).reduce(
-      (text, [setting, value]) => withSetting(text, setting, value),
-      this.design.text,
-    );
-    void scenarioLoader.text(this.design.name, text, { seed: run.seed, label: runLabel(run) });
+    let text = this.design.text;
+    const numbers = { ...this.design.numbers };
+    for (const [setting, value] of Object.entries(run.values)) {
+      if (isName(setting)) numbers[setting] = value;
+      else text = withSetting(text, setting, value);
+    }
+    void scenarioLoader.text(this.design.name, text, { seed: run.seed, label: runLabel(run), numbers });
   }
 
   /** Download the results so far as a CSV file with one row per run. */
   download(): void {
     const settings = this.design.factors.map(({ setting }) => setting);
     const rows = this.runs.map(({ values, seed, numbers }) => [
-      ...settings.map((name) => values[name]),
+      ...settings.map((name) => (isName(name) ? numberOf(values[name]!) : values[name])),
       seed,
       ...this.measures.map((name) => numbers[name]),
     ]);
-    download(`${this.design.name}-experiment.csv`, csvFile([[...settings, "seed", ...this.measures], ...rows]));
+    // A name keeps its `$` only if a measure has the same column.
+    const columns = settings.map((name) => (this.measures.includes(name.slice(1)) ? name : name.replace(/^\$/, "")));
+    download(`${this.design.name}-experiment.csv`, csvFile([[...columns, "seed", ...this.measures], ...rows]));
   }
 
   private async measure(): Promise<void> {

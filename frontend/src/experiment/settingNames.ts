@@ -25,3 +25,6 @@ const TITLES: Readonly<Record<string, string>> = {
 
 /** Return a setting's title, such as "Peers (MAX_NNB)" for `MAX_NNB`. A key without a title is returned unchanged. */
 export const settingTitle = (key: string): string => (key in TITLES ? `${TITLES[key]} (${key})` : key);
+
+/** Return whether `key` is a name in a scenario's text, such as `$loss`, and not a setting. */
+export const isName = (key: string): boolean => key.startsWith("$");

@@ -141,6 +141,8 @@ const EXPERIMENT = {
   xValues: field("x-values", text),
   by: field("by", text),
   byValues: field("by-values", text),
+  /** The values of the scenario's other names, as in `loss=0.1&start=50`. */
+  numbers: field("numbers", text),
   /** The number of seeds, or null if the form has not been submitted. */
   seeds: field("seeds", integer),
 };
@@ -159,7 +161,11 @@ export interface CompareRoute {
   readonly more?: readonly string[];
   readonly tick: number | null;
 }
-export type ExperimentRoute = { readonly name: "experiment" } & Values<typeof EXPERIMENT>;
+export interface ExperimentRoute extends Values<typeof EXPERIMENT> {
+  readonly name: "experiment";
+  /** The user's own text for the scenario. It is in the URL's fragment, because a server limits the query's length. */
+  readonly conf?: string;
+}
 export type Route =
   | { readonly name: "start" }
   /** The grades in the course's scenarios. Without `node`, the served code or the built-in store is graded. */
@@ -202,6 +208,12 @@ export const experimentRoute = (run = ""): ExperimentRoute => ({
   name: "experiment",
   run,
 });
+/** Return the route of an experiment with the text `conf`, which may have names such as `$loss`. */
+export const experimentWithText = (scenario: string, conf: string): ExperimentRoute => ({
+  ...experimentRoute(),
+  scenario,
+  conf,
+});
 export const gradeRoute = (grading: string | null, overrides: Partial<GradeRoute> = {}): GradeRoute => ({
   ...read(GRADE, new URLSearchParams()),
   ...overrides,
@@ -223,7 +235,10 @@ export function parseUrl(path: string, search: string, hash = ""): Route | null 
   if (kind === "write" && IS_SITE) return { name: "write", node: id };
   if (kind === "grade") return { name: "grade", grading: id, ...read(GRADE, query) };
   if (kind === "suite") return { name: "suite", job: id };
-  if (kind === "experiment" && id === null) return { name: "experiment", ...read(EXPERIMENT, query) };
+  if (kind === "experiment" && id === null) {
+    const conf = new URLSearchParams(hash.slice(1)).get("conf");
+    return { name: "experiment", ...read(EXPERIMENT, query), ...(conf ? { conf } : {}) };
+  }
   if (kind === "course" && id === null)
     return query.get("node") ? { name: "course", node: query.get("node")! } : COURSE;
   if (kind === "learn") return { name: "learn", lesson: id ?? (hash.length > 1 ? hash : null) };
@@ -275,8 +290,10 @@ export function serverUrl(route: Route): string {
       return route.grading === null ? `${ROOT}/grade` : buildUrl(["grade", route.grading], GRADE, route);
     case "compare":
       return buildUrl(["compare", route.a, route.b, ...(route.more ?? [])], TICK, route);
-    case "experiment":
-      return buildUrl(["experiment"], EXPERIMENT, route);
+    case "experiment": {
+      const fragment = route.conf ? `#${new URLSearchParams({ conf: route.conf }).toString()}` : "";
+      return buildUrl(["experiment"], EXPERIMENT, route) + fragment;
+    }
     case "learn":
       if (route.lesson?.startsWith("#")) return `${ROOT}/learn${route.lesson}`;
       return buildUrl(route.lesson === null ? ["learn"] : ["learn", route.lesson], {}, route);

@@ -15,7 +15,7 @@ export const testLinesOf = (text: string): string => (text.match(/^[^#\n]*\b(EXP
  */
 export function withSetting(text: string, setting: string, value: string): string {
   const line = `${setting}: ${value}`;
-  const found = new RegExp(`^[ \\t]*${setting}[ \\t]*:.*$`, "im");
+  const found = new RegExp(`^[ \\t]*${setting}[ \\t]*[:=].*$`, "im");
   if (found.test(text)) return text.replace(found, () => line);
   // The checks of expectations are named after their lines, so these must keep their numbers.
   if (statesExpectations(text)) return `${text.replace(/\n?$/, "\n")}${line}\n`;

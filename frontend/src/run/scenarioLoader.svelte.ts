@@ -1,9 +1,9 @@
 /** Starts a run from a stored scenario, a user's file or edited text, and opens the run's page. */
 import { namesNode, withSetting } from "./confSettings";
-import { runRoute } from "../routing/routes";
+import { experimentWithText, runRoute } from "../routing/routes";
 import { router } from "../routing/router.svelte";
 import type { Problem, RunInfo, ScenarioInfo, StartBody } from "../wire";
-import { ApiError, startRun } from "./api";
+import { ApiError, checkText, startRun } from "./api";
 import { nodeOnPage } from "./nodeOnPage.svelte";
 import { servedFiles } from "./servedFiles.svelte";
 import { readFile } from "./userFiles";
@@ -27,7 +27,8 @@ class Loader {
   /**
    * Start the scenario or recording in `file`. If the scenario has mistakes, open it in the editor instead.
    *
-   * A scenario that names no node runs the user's served node, unless the open run uses other code.
+   * A scenario that names no node runs the user's served node, unless the open run uses other code. If it has names
+   * such as `$loss` and the experiment page is open, it becomes the scenario of that page.
    */
   async file(file: File, seed?: number): Promise<void> {
     let editable: Loader["faulty"] = null;
@@ -41,8 +42,16 @@ class Loader {
       return { name, text, seed };
     };
     await this.attempt(file.name, read, openPlaying);
-    if (editable && this.rejected?.problem.type.endsWith(":invalid-scenario"))
-      [this.faulty, this.rejected] = [editable, null];
+    if (editable && this.rejected?.problem.type.endsWith(":invalid-scenario")) await this.openFaulty(editable);
+  }
+
+  private async openFaulty(faulty: NonNullable<Loader["faulty"]>): Promise<void> {
+    const { name, text } = faulty;
+    this.rejected = null;
+    // If the request fails, the editor repeats it and shows the error.
+    const checked = router.route?.name === "experiment" ? await checkText(name, text).catch(() => null) : null;
+    if (checked?.names.length) router.go(experimentWithText(name, text));
+    else this.faulty = faulty;
   }
 
   /** Start the stored scenario `name`. If `node` is given, the peers run the node with that reference. */

@@ -8,7 +8,7 @@ from typing import Any
 import pytest
 from flask.testing import FlaskClient
 
-from ringscope.checking.history.measures import COMPARED, staleness
+from ringscope.checking.history.measures import COMPARED, messages, staleness
 from ringscope.notebook.sweep import sweep_rows
 from ringscope.server.jobs.experiments import ExperimentProgress
 from ringscope.server.jobs.worker_pool import WorkerPool
@@ -75,3 +75,45 @@ def test_experiment_that_ends_early_reports_the_reason(
 
     monkeypatch.setattr(WorkerPool, "results", dying)
     assert [line["error"] for line in lines(shared_client, {})] == [None, "Memory was short."]
+
+
+NAMED = CRASH + "AT $start DROP $loss\n"
+
+
+@pytest.mark.slow
+@pytest.mark.parametrize("node", [None, "gossip"])
+def test_experiment_varies_a_name_and_a_run_repeats_a_row(
+    shared_client: FlaskClient, node: str | None
+) -> None:
+    body = {"text": NAMED, "node": node, "numbers": {"start": 10}}
+    vary = {"$loss": ["0", "50%"]}
+    answer = shared_client.post("/api/experiments", json=body | {"vary": vary, "seeds": 1})
+    runs = [run for line in answer.text.splitlines() for run in json.loads(line)["runs"]]
+    by_hand = [CRASH + f"AT 10 DROP {loss}\n" for loss in ("0", "0.5")]
+    for run, text in zip(runs, by_hand, strict=True):
+        _, [[_, sent, *_]] = sweep_rows(text, [messages], [1], {"node": node})
+        assert run["numbers"]["messages"] == sent
+
+    body["numbers"] = {"start": 10} | runs[1]["values"]
+    started = shared_client.post("/api/runs", json=body | {"paused": True}).json
+    assert started["conf"].startswith(by_hand[1])
+
+
+@pytest.mark.parametrize(
+    ("vary", "numbers", "message"),
+    [
+        ({"loss": ["0"]}, {}, "line 5: the name $start has no value"),
+        ({"loss": ["0", "1.5"]}, {"start": 1}, "line 5: DROP needs"),
+        ({"loss": ["0", "0\nNODE: raft"]}, {"start": 1}, "$loss must be one number"),
+        ({"loss": ["0"], "lose": ["1"]}, {"start": 1}, "choose from $loss, $start"),
+        ({"loss": ["0"]}, {"start": 1, "stop": 2}, "no name 'stop'"),
+        ({"loss": ["0"]}, {"start": 1, "$LOSS": 1}, "given twice"),
+    ],
+)
+def test_experiment_refuses_a_missing_or_wrong_value_for_a_name(
+    shared_client: FlaskClient, vary: dict[str, list[str]], numbers: dict[str, int], message: str
+) -> None:
+    body = {"text": NAMED, "vary": vary, "numbers": numbers}
+    answer = shared_client.post("/api/experiments", json=body)
+    assert answer.status_code == 422
+    assert message in answer.json["detail"]

@@ -23,10 +23,13 @@ LOSS = TEN + "AT 100 DROP $loss\n"
         "AT 20 CREATE tea black VIA $n\nAT 30 FAIL REPLICAS $n tea",
         "AT 20 EXPECT peer $n is up WITHIN $n",
         "EXPECT every key has at least $n copies",
+        "AT 20 READ tea EVERY $n UNTIL 90",
+        "AT 20 LOAD $n PER TICK KEYS $n UNTIL 30",
+        "AT 20 FAIL RANDOM $n",
         "FANOUT: $n",
         "t_fail = $n;",
         "t=$n: fail peer $n",
-        "NODE: gossip\nFANOUT: $n",
+        pytest.param("NODE: gossip\nFANOUT: $n", marks=pytest.mark.slow),
     ],
 )
 def test_any_number_can_be_a_name(lines: str) -> None:

@@ -14,14 +14,17 @@ from ringscope.server.commands.scenario_choice import (
     ConfText,
     Membership,
     NodeName,
+    Numbers,
     StoredName,
+    choose_peers,
     choose_scenario,
 )
 from ringscope.server.commands.table import rest
 from ringscope.server.commands.uploads import ONE_CONF
-from ringscope.server.jobs.experiments import ExperimentProgress, measure_experiment
+from ringscope.server.jobs.experiments import ExperimentProgress, NamedText, measure_experiment
 from ringscope.server.problems import ProblemError, invalid
 from ringscope.server.services import Services
+from ringscope.support.testcases import BUILT_IN
 
 SettingValues = Annotated[Sequence[Annotated[str, Meta(max_length=40)]], Meta(min_length=1)]
 
@@ -30,7 +33,7 @@ SettingValues = Annotated[Sequence[Annotated[str, Meta(max_length=40)]], Meta(mi
 def run_experiment(
     server: Services,
     vary: Annotated[
-        Mapping[str, SettingValues], Meta(description="values to try for each setting")
+        Mapping[str, SettingValues], Meta(description="values to try for each setting or name")
     ],
     seeds: Annotated[int, Meta(ge=1, description="run every seed from 1 to this number")] = 20,
     scenario: StoredName = None,
@@ -38,9 +41,11 @@ def run_experiment(
     name: ConfName = None,
     node: NodeName = None,
     membership: Membership = None,
+    numbers: Numbers = None,
 ) -> Annotated[Iterator[bytes], ExperimentProgress]:
-    """Run a scenario with every combination of the settings in `vary`, and with every seed.
+    """Run a scenario with every combination of the values in `vary`, and with every seed.
 
+    A key of `vary` is a setting, a constant of the node, or a name such as `$loss` in the scenario.
     The response is a stream of JSON lines. Each has newly measured runs, warnings or an error.
     """
     limits = server.limits
@@ -50,9 +55,22 @@ def run_experiment(
             f"{limits.experiment_runs:,}; use `ringscope sweep` for larger experiments",
             "too-large",
         )
-    conf = choose_scenario(server, scenario, text, name, node, membership)
-    check_code(server.library.check(conf.text, conf.name), server.caller.trusted)
-    task = measure_experiment(conf.text, conf.name, vary, seeds, limits)
+    numbers = numbers or {}
+    unfilled = choose_scenario(server, scenario, text, name, must_be_current=False)
+    server.library.check_size(unfilled.text, unfilled.name)
+    run = choose_peers(server, unfilled, node, membership)
+    names = server.library.list_names(run, vary)
+    if twice := numbers.keys() & names:
+        raise invalid(f"both `vary` and `numbers` have {min(twice)}; remove one of them")
+    first_numbers = {key: vary[key][0] for key in names} | dict(numbers)
+    conf = choose_scenario(server, scenario, text, name, node, membership, numbers=first_numbers)
+    first = server.library.check(conf.text, conf.name)
+    check_code(first, server.caller.trusted)
+    named = None
+    if first_numbers:
+        code = (first.node or BUILT_IN) if node else None
+        named = NamedText(unfilled.text, code, run.membership, names, numbers)
+    task = measure_experiment(conf.text, conf.name, vary, seeds, limits, named)
     wanted = server.caller.is_connected
     is_guest = not server.caller.trusted
     with closing(server.workers.results(task, wanted=wanted, for_guest=is_guest)) as reports:

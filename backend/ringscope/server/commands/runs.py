@@ -13,6 +13,7 @@ from ringscope.server.commands.scenario_choice import (
     ConfText,
     Membership,
     NodeName,
+    Numbers,
     StoredName,
     choose_scenario,
     has_lost_line_ends,
@@ -102,6 +103,7 @@ def start(
         Meta(description="true if this run belongs to a lesson, which also sets the run's label"),
     ] = False,
     membership: Membership = None,
+    numbers: Numbers = None,
 ) -> RunInfo:
     """Start a run of a stored scenario, or of a .conf given as a file or as text.
 
@@ -112,7 +114,7 @@ def start(
         raise invalid("pass both of the parameters `parent` and `forked_at`, or neither")
     if run_id and text is not None and has_lost_line_ends(text):
         text += "\n"  # A shared run must still open, so bypass the check for lost line ends.
-    conf = choose_scenario(server, scenario, text, name, node, membership)
+    conf = choose_scenario(server, scenario, text, name, node, membership, numbers=numbers)
     inputs = server.library.run_inputs(conf.text, conf.name, seed, run_id)
     run = new_run(inputs, tick, speed, parent, forked_at, label, server.caller.owner, of_lesson)
     return server.runs.start(run, paused, server.caller.address).info()

@@ -7,14 +7,17 @@ import msgspec
 
 from ringscope.analysis.runs.sweep import combinations, measure_run, note_varied
 from ringscope.checking.history.measures import COMPARED, hops, staleness
+from ringscope.peers.python.loading.files import find_node
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
-from ringscope.server.problems import invalid
+from ringscope.server.problems import as_invalid, invalid
 from ringscope.simulation.determinism import check_determinism
 from ringscope.simulation.inputs import RunInputs
+from ringscope.simulation.run_name import ConfText, RunName
 from ringscope.simulation.scenario import Scenario, ScenarioError, parse_scenario
 from ringscope.simulation.scenario.framework_limits import check_scenario
 from ringscope.support.intake.decoding import NotedText
+from ringscope.support.testcases import BUILT_IN
 
 _MEASURES = (*COMPARED, staleness)
 #: Settings that cannot be varied. The seed is varied anyway, and `NODE` would select code to run.
@@ -24,7 +27,7 @@ _REPORT_SECONDS = 0.25
 
 
 class MeasuredRun(msgspec.Struct, frozen=True):
-    """One run of an experiment: the `values` of the varied settings, the seed, and the measures."""
+    """One run of an experiment: the `values` that were varied, the seed, and the measures."""
 
     values: Mapping[str, str]
     seed: int
@@ -46,6 +49,31 @@ class ExperimentProgress(msgspec.Struct, frozen=True):
     notes: Sequence[str] = ()
 
 
+class NamedText(msgspec.Struct, frozen=True):
+    """A scenario with names such as `$loss`, which must be filled again for each combination.
+
+    Attributes:
+        node: The reference of the node that replaces the text's own, `built-in`, or None.
+        membership: The protocol that replaces the text's own, or None.
+        varied: The keys of `vary` that are names, with or without `$`.
+        numbers: The values of the other names.
+    """
+
+    text: str
+    node: str | None
+    membership: str | None
+    varied: Sequence[str]
+    numbers: Mapping[str, int | float | str]
+
+    def fill(self, name: str, values: Mapping[str, str]) -> RunName:
+        """Return the run of the scenario `name` with those `values` that are for its names."""
+        is_built_in = self.node == BUILT_IN
+        code = find_node(self.node) if self.node and not is_built_in else None
+        run = RunName(ConfText(name, self.text), code, self.membership, is_built_in=is_built_in)
+        numbers = dict(self.numbers) | {key: values[key] for key in self.varied}
+        return run.with_numbers({key.removeprefix("$"): value for key, value in numbers.items()})
+
+
 @task("experiments")
 def measure_experiment(
     context: TaskContext,
@@ -54,18 +82,28 @@ def measure_experiment(
     vary: Mapping[str, Sequence[str]],
     seeds: int,
     limits: ServerLimits,
+    named: NamedText | None = None,
 ) -> Iterator[ExperimentProgress]:
-    """Measure every combination of the settings in `vary` with seeds 1 to `seeds`.
+    """Measure every combination of the values in `vary` with seeds 1 to `seeds`.
 
     All combinations are validated first. They are then run seed by seed, so that all curves of a
-    plot fill in evenly. The results are yielded in batches.
+    plot fill in evenly. The results are yielded in batches. If the scenario has names, `named` is
+    their source, and `text` is the result of filling them with the first values.
     """
     scenario = parse_scenario(text, name)
     variable = [setting for setting in scenario.settings if setting not in _FIXED_SETTINGS]
-    if unknown := [setting for setting in vary if setting not in variable]:
-        raise invalid(f"{unknown[0][:40]!r} cannot be varied; choose from {', '.join(variable)}")
-    variants = [(values, _varied(scenario, values, limits)) for values in combinations(vary)]
-    fields = [scenario.settings[setting].field for setting in vary]
+    names = named.varied if named else ()
+    settings = [key for key in vary if key not in names]
+    if unknown := [setting for setting in settings if setting not in variable]:
+        given = [*names, *named.numbers] if named else []
+        choices = [f"${key.removeprefix('$')}" for key in given] + variable
+        raise invalid(f"{unknown[0][:40]!r} cannot be varied; choose from {', '.join(choices)}")
+    fields = [scenario.settings[setting].field for setting in settings]
+    variants = []
+    for values in combinations(vary):
+        filled = _filled(named, name, values, fields) if named else scenario
+        variants.append((values, _varied(filled, values, settings, limits)))
+        context.yield_now()
     notes = (
         note
         for _, variant in variants
@@ -90,12 +128,24 @@ def measure_experiment(
     yield ExperimentProgress(runs)
 
 
-def _varied(scenario: Scenario, values: Mapping[str, str], limits: ServerLimits) -> Scenario:
-    """Return `scenario` with the given settings. Raises `ProblemError` if the result is invalid."""
+def _filled(
+    named: NamedText, name: str, values: Mapping[str, str], fields: Sequence[str]
+) -> Scenario:
+    """Return the scenario with its names filled. The settings in `fields` will change later."""
+    with as_invalid(ScenarioError, "invalid-scenario"):
+        run = named.fill(name, values)
+        run.check_keeps_names(fields)
+        return run.scenario
+
+
+def _varied(
+    scenario: Scenario, values: Mapping[str, str], settings: Sequence[str], limits: ServerLimits
+) -> Scenario:
+    """Return `scenario` with the `values` of `settings`. Raises `ProblemError` if it is invalid."""
     try:
         # Parse the values first. If they were inserted as text, they could add extra lines.
         known = scenario.settings
-        fields: dict[str, Any] = {known[k].field: known[k].read(v) for k, v in values.items()}
+        fields: dict[str, Any] = {known[k].field: known[k].read(values[k]) for k in settings}
         varied = scenario.with_(**fields)
         limits.check(varied)
         check_scenario(varied)

@@ -103,6 +103,7 @@ class CheckedConf(msgspec.Struct, frozen=True):
         notes: Warnings about what was assumed in parsing, and about settings that have no effect.
             Each is the rest of a sentence that starts with the file name.
         constants: The constants of the scenario's node that a `.conf` can set.
+        names: The names such as `$loss` that need a number, without `$`. Each is also a problem.
     """
 
     problems: Sequence[ConfProblem]
@@ -112,3 +113,4 @@ class CheckedConf(msgspec.Struct, frozen=True):
     seed: int = 0
     notes: Sequence[str] = ()
     constants: Sequence[NodeSetting] = ()
+    names: Sequence[str] = ()

@@ -275,6 +275,8 @@ def _find_texts_of_action(words: Sequence[Token]) -> Iterator[int]:
                 if isinstance(parameter.kind, TextType) and index < len(words):
                     yield index
             return
+    if words and words[0].is_keyword("LOAD"):
+        return
     for index in range(1, len(words)):  # The verb is an operation of a workload.
         if not any(map(words[index - 1].is_keyword, _KEYWORDS_OF_NUMBERS)):
             yield index
