@@ -262,14 +262,18 @@ class RunName:
             ) from None
         return scenario.settings[OTHER_NAMES.get(key, key)]
 
+    @cached_property
+    def filled_text(self) -> str:
+        """The text of `source` with the `numbers` in place of their names. It is not parsed yet."""
+        return read_template(self._text.text).fill(dict(self.numbers))
+
     def _fill(self, *, is_by_name: bool) -> Scenario:
-        numbers = dict(self.numbers)
         code = self._code if self.node or self.is_node else None
-        filled = self._text._replace(text=read_template(self._text.text).fill(numbers))
+        filled = self._text._replace(text=self.filled_text)
         try:
             return parse_run(filled, code, is_by_name=is_by_name)
         except ScenarioError as error:
-            mention_numbers(error, numbers)
+            mention_numbers(error, dict(self.numbers))
             raise
 
     def _replace(self, **fields: Any) -> "RunName":

@@ -1,6 +1,6 @@
 """Run an experiment: measure a scenario over many settings and seeds, and stream the results."""
 
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Iterable, Iterator, Mapping, Sequence
 from typing import Any
 
 import msgspec
@@ -91,17 +91,17 @@ def measure_experiment(
     their source, and `text` is the result of filling them with the first values.
     """
     scenario = parse_scenario(text, name)
-    variable = [setting for setting in scenario.settings if setting not in _FIXED_SETTINGS]
-    names = named.varied if named else ()
-    settings = [key for key in vary if key not in names]
-    if unknown := [setting for setting in settings if setting not in variable]:
-        given = [*names, *named.numbers] if named else []
-        choices = [f"${key.removeprefix('$')}" for key in given] + variable
-        raise invalid(f"{unknown[0][:40]!r} cannot be varied; choose from {', '.join(choices)}")
+    settings = _list_settings(scenario, vary, named)
     fields = [scenario.settings[setting].field for setting in settings]
     variants = []
     for values in combinations(vary):
-        filled = _filled(named, name, values, fields) if named else scenario
+        filled = scenario
+        if named:
+            with as_invalid(ScenarioError, "invalid-scenario"):
+                run = named.fill(name, values)
+                run.check_keeps_names(fields)
+                limits.check_text(run.filled_text, name)
+                filled = run.scenario
         variants.append((values, _varied(filled, values, settings, limits)))
         context.yield_now()
     notes = (
@@ -128,14 +128,15 @@ def measure_experiment(
     yield ExperimentProgress(runs)
 
 
-def _filled(
-    named: NamedText, name: str, values: Mapping[str, str], fields: Sequence[str]
-) -> Scenario:
-    """Return the scenario with its names filled. The settings in `fields` will change later."""
-    with as_invalid(ScenarioError, "invalid-scenario"):
-        run = named.fill(name, values)
-        run.check_keeps_names(fields)
-        return run.scenario
+def _list_settings(scenario: Scenario, keys: Iterable[str], named: NamedText | None) -> list[str]:
+    """Return the `keys` that are not names. Raises `ProblemError` if one cannot be varied."""
+    names = [*named.varied, *named.numbers] if named else []
+    settings = [key for key in keys if key not in names]
+    variable = [setting for setting in scenario.settings if setting not in _FIXED_SETTINGS]
+    if unknown := [setting for setting in settings if setting not in variable]:
+        choices = [f"${key.removeprefix('$')}" for key in names] + variable
+        raise invalid(f"{unknown[0][:40]!r} cannot be varied; choose from {', '.join(choices)}")
+    return settings
 
 
 def _varied(
