@@ -14,7 +14,8 @@ from ringscope.benchmarks.suite import BENCHMARKS, LEFT_OUT, NO_REFERENCE, run_s
 
 #: Those that need neither a server nor a browser; the waits have tests of their own.
 ALONE = BENCHMARKS.keys() - {
-    "viewers", "lecture", "abuse", "injection", "rewind", "page", "waits", "bugs", "mutants",
+    "viewers", "lecture", "abuse", "injection", "rewind", "page", "waits", "solutions", "bugs",
+    "mutants",
 }  # fmt: skip
 
 
@@ -49,7 +50,7 @@ def test_missing_figures_are_reported_with_a_reason(results: BenchmarkResults) -
     assert results.ratios == {}
     missing = {skipped.name: skipped.why for skipped in results.missing}
     assert missing == {
-        "viewers, lecture, abuse, injection, rewind, page, waits": LEFT_OUT,
+        "viewers, lecture, abuse, injection, rewind, page, waits, solutions": LEFT_OUT,
         "ratios": NO_REFERENCE,
         "membership.growth": "needs at least two group sizes of 100 peers or more",
     }

@@ -6,7 +6,7 @@ To add a benchmark, write a function that takes a `Bench`, and add it to `BENCHM
 import os
 import platform
 import sysconfig
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Sequence
 from pathlib import Path
 from tempfile import TemporaryDirectory
 
@@ -22,6 +22,7 @@ from ringscope.benchmarks import (
     membership,
     results,
     search,
+    solutions,
     stored_runs,
     waits,
     whole_runs,
@@ -55,6 +56,7 @@ BENCHMARKS: dict[str, tuple[Callable[[Bench], None], str]] = {
     "page": (browser.page, "the dashboard in a browser"),
     "cold": (whole_runs.cold, "the start-up time of commands"),
     "waits": (waits.waits, "whole commands"),
+    "solutions": (solutions.solutions, "grading C++, compared with the course's scripts"),
     "stages": (whole_runs.stages, "the time that a run spends in each module"),
 }
 #: These take several minutes each, or a gigabyte of disk, and run only if they are named.
@@ -70,6 +72,7 @@ def run_suite(
     reference_9000: Reference | None = None,
     announce: Callable[[str], object] = lambda about: None,
     other: Path | None = None,
+    solution_folders: Sequence[Path] = (),
 ) -> BenchmarkResults:
     """Run the named benchmarks. A benchmark that fails is reported as missing, and the rest go on.
 
@@ -79,9 +82,11 @@ def run_suite(
         announce: Called with the description of each benchmark before it starts.
         other: The `ringscope` command of another installation. The benchmarks `waits`, `rewind` and
             `page` compare with it.
+        solution_folders: The C++ solutions that the benchmark `solutions` grades.
     """
     with TemporaryDirectory(prefix="ringscope-bench-") as scratch:
         bench = Bench(scale, Path(scratch), reference, reference_9000, other=other)
+        bench.solutions = solution_folders
         chosen = set(names)
         if left_out := [name for name in BENCHMARKS if name not in {*chosen, *ON_REQUEST}]:
             bench.miss(", ".join(left_out), LEFT_OUT)

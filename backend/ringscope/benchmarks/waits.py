@@ -91,9 +91,9 @@ class Installation(NamedTuple):
         before = _time_of_children()
         try:
             done = subprocess.run(
-                [*command, *wait.arguments.split()], cwd=self.folder, env=_environment(), text=True,
+                [*command, *wait.arguments.split()], cwd=self.folder, env=timed_environment(),
                 stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL, stderr=subprocess.PIPE,
-                errors="replace",
+                text=True, errors="replace",
             )  # fmt: skip
         except OSError as error:
             raise WaitFailedError(f"{command[0]} cannot be started: {error.strerror}") from None
@@ -109,7 +109,7 @@ def _time_of_children() -> float:
     return used.ru_utime + used.ru_stime
 
 
-def _environment() -> dict[str, str]:
+def timed_environment() -> dict[str, str]:
     """Return the environment for timed commands.
 
     It omits the thread limit that Ringscope sets at start-up, and allows bytecode to be cached.

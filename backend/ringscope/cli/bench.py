@@ -51,6 +51,17 @@ from ringscope.support.system import missing_posix
     help="Compare with another installation of Ringscope. COMMAND is its ringscope executable.",
 )
 @click.option(
+    "--solution",
+    "solutions",
+    metavar="FOLDER",
+    multiple=True,
+    type=click.Path(exists=True, file_okay=False, path_type=Path),
+    help=(
+        "Compare the time to grade this C++ solution with that of the course's script in FOLDER. "
+        "The script runs in a copy, without a sandbox. You can repeat this option."
+    ),
+)
+@click.option(
     "--only",
     metavar="NAME",
     multiple=True,
@@ -97,6 +108,7 @@ def bench(
     reference: Path | None,
     reference_9000: Path | None,
     against: str | None,
+    solutions: tuple[Path, ...],
     only: tuple[str, ...],
     quick: bool,
     repeat: int | None,
@@ -110,7 +122,7 @@ def bench(
 
     Benchmarks: scenario, store, campaign, membership, operations, grading, logs, results, search,
     nodes, bugs, mutants, alarms, frames, viewers, lecture, abuse, stored, injection, rewind, page,
-    cold, waits, stages.
+    cold, waits, solutions, stages.
 
     By default, all benchmarks run except bugs, mutants, alarms and stored. With --against, the
     default is to run only waits, rewind and page.
@@ -144,7 +156,7 @@ def bench(
         if stderr.is_terminal:
             stderr.print(f"measuring {about} ...", style="dim")
 
-    results = run_suite(only or names, scale, *programs, announce, other)
+    results = run_suite(only or names, scale, *programs, announce, other, solutions)
     if as_json:
         click.echo(msgspec.json.encode(results))
     else:
