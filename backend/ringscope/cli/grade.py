@@ -1,7 +1,6 @@
 """The commands `ringscope grade`, which applies the course's rules, and `ringscope lesson`."""
 
 __lazy_modules__ = [
-    "concurrent.futures",
     "ringscope.analysis.lessons.conditions",
     "ringscope.analysis.lessons.lesson_file",
     "ringscope.analysis.lessons.old_rules",
@@ -18,7 +17,6 @@ __lazy_modules__ = [
     "ringscope.grading.submissions.official_runs.grading",
     "ringscope.grading.submissions.parallel_grading",
     "ringscope.peers.cpp.compiler_errors",
-    "ringscope.simulation.determinism",
     "ringscope.simulation.run_name",
     "ringscope.simulation.scenario",
     "ringscope.simulation.scenario.run_id",
@@ -27,7 +25,6 @@ __lazy_modules__ = [
 
 from collections import Counter
 from collections.abc import Generator, Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager
 from dataclasses import replace
 from functools import partial
@@ -78,7 +75,6 @@ from ringscope.grading.submissions.official_runs.grading import (
 )
 from ringscope.grading.submissions.parallel_grading import grade_at_once
 from ringscope.peers.cpp.compiler_errors import BuildError
-from ringscope.simulation.determinism import find_memory_dependence
 from ringscope.simulation.run_name import RunName
 from ringscope.simulation.scenario import Scenario, parse_scenario
 from ringscope.simulation.scenario.run_id import run_id
@@ -256,24 +252,15 @@ def _confirm_with_official_runs(
     scenarios = [run.scenario for run in runs]
     if not any(scenario.code for scenario in scenarios):
         return reports, []
-    unexamined = _pick_one_per_code(list(filter(needs_confirmation, scenarios)))
     shown = confirmation_progress(advice.print_provisional) if advice else confirmation_progress()
-    with shown as show, ThreadPoolExecutor(1) as examiner:
-
-        def on_progress(current_grade: Standing) -> None:
-            show(current_grade)
-            # The build leaves a core idle, so we use it for the memory check. `print_code_warnings`
-            # later finds the results in the cache.
-            while unexamined:
-                examiner.submit(find_memory_dependence, unexamined.pop())
-
+    with shown as show:
         return decide_grading(
             scenarios,
             reports,
             folders_of(runs),
             explains=advice is not None,
             jobs=jobs,
-            on_progress=on_progress,
+            on_progress=show,
         )
 
 

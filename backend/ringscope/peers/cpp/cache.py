@@ -12,12 +12,15 @@ from functools import cache
 from hashlib import sha256
 from pathlib import Path
 
+from ringscope import __version__
 from ringscope.support.scratch import spare_root
 from ringscope.support.system.files import cache_folders, is_writable, make_private_folder
 
 CACHE_VARIABLE = "RINGSCOPE_CPP_CACHE"
 #: The size limit of the cache in bytes. A precompiled header takes up to 60 MB, a program 1 MB.
 MAX_CACHE = 300_000_000
+_SOURCE_SUFFIXES = (".py", ".cpp", ".h", ".txt")
+_GENERATED_FOLDERS = ("__pycache__", "static")
 
 
 def cache_root() -> Path:
@@ -95,9 +98,14 @@ def trim(capacity: int = MAX_CACHE) -> None:
 
 
 @cache
-def _installation() -> list[int]:
-    """Return a value that changes whenever any Python file of Ringscope is modified."""
-    return sorted(file.stat().st_mtime_ns for file in Path(__file__).parents[2].rglob("*.py"))
+def _installation() -> str:
+    """Return a value that changes whenever any source file of Ringscope is modified."""
+    times = []
+    for folder, subfolders, names in os.walk(Path(__file__).parents[2]):
+        subfolders[:] = [name for name in subfolders if name not in _GENERATED_FOLDERS]
+        paths = (os.path.join(folder, name) for name in names if name.endswith(_SOURCE_SUFFIXES))
+        times += ((path, os.stat(path).st_mtime_ns) for path in paths)
+    return sha256(ascii((__version__, sorted(times))).encode()).hexdigest()
 
 
 def _seal_of(path: Path) -> Path:

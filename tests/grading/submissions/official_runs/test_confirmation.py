@@ -19,8 +19,7 @@ from tests.waiting import PATIENCE, wait_until
 import ringscope as rs
 from ringscope.checking.result.campaign import grade_seed
 from ringscope.grading.submissions.current_grade import current_grade_of
-from ringscope.grading.submissions.official_runs import confirm
-from ringscope.grading.submissions.programs import seeded_program
+from ringscope.grading.submissions.official_runs import confirm, seed_runner
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram
 from ringscope.peers.cpp.build import DRIVER
 from ringscope.peers.cpp.compiler import find_compiler
@@ -46,7 +45,7 @@ FILLS_NETWORK = (
 
 @pytest.fixture(autouse=True)
 def make_all_runs(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(seeded_program, "_SECONDS_PER_RUN", math.inf)
+    monkeypatch.setattr(seed_runner, "_SECONDS_PER_RUN", math.inf)
     monkeypatch.setattr(confirm, "_SLOW_RUN_SECONDS", math.inf)
 
 
@@ -159,7 +158,7 @@ def test_late_crash_of_mp1_fails_with_full_points(invoke: Invoke, mp1: Path, con
 def test_solution_that_fills_the_network_fails_and_the_sending_line_is_named(
     invoke: Invoke, mp1: Path, monkeypatch
 ) -> None:
-    monkeypatch.setattr(seeded_program, "_SECONDS_PER_RUN", 0)  # These runs are slow.
+    monkeypatch.setattr(seed_runner, "_SECONDS_PER_RUN", 0)  # These runs are slow.
     line = line_of(edited(mp1, *FILLS_NETWORK), "(char *)&empty", "MP1Node.cpp")
     code, lines = grade(invoke, "multifailure", "--jobs", "2")
     assert code == 1

@@ -7,15 +7,16 @@ be skipped after one run has lost points.
 Each scenario first runs with 8 seeds. If all runs pass, a scenario of MP1 goes on to 29 seeds,
 unless the solution is slow. A scenario that lost points in the live run needs at least 24
 successful official runs, and keeps the advice for that live run. If code that measures time fails,
-we look for a seed that repeats the failure.
+we look for a seed that repeats the failure. `seed_runner` makes the runs, and `remembered_pass`
+saves them for unchanged code.
 
 If the course's framework cannot be restored, the runs use the student's. Their failures then say
 nothing about the submitted files, so they are discarded, and the obstacle decides.
 """
 
-import os
 import re
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
+from concurrent.futures import Future, ThreadPoolExecutor
 from contextlib import suppress
 from pathlib import Path
 from posixpath import basename, splitext
@@ -44,6 +45,7 @@ from ringscope.grading.submissions.official_runs.explanation import (
     trace_crash,
 )
 from ringscope.grading.submissions.official_runs.limits import remove_limited_runs
+from ringscope.grading.submissions.official_runs.remembered_pass import OfficialPass, PassMemory
 from ringscope.grading.submissions.official_runs.reports import with_evidence
 from ringscope.grading.submissions.official_runs.result import Confirmation
 from ringscope.grading.submissions.official_runs.runs import (
@@ -52,8 +54,10 @@ from ringscope.grading.submissions.official_runs.runs import (
     THOROUGH_RUNS,
     OfficialRuns,
     has_passed,
+    is_flawless,
     pad_seeds,
 )
+from ringscope.grading.submissions.official_runs.seed_runner import SeedRunner
 from ringscope.grading.submissions.programs.machine_failures import GraderError
 from ringscope.grading.submissions.programs.program import Build, ProgramRun
 from ringscope.grading.submissions.programs.run_grade import ProgramTest
@@ -61,6 +65,7 @@ from ringscope.grading.submissions.programs.seeded_clock import measures_time
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram
 from ringscope.grading.submissions.programs.submission import MAKEFILES, Files
 from ringscope.grading.submissions.programs.workspace import MemoryFile, source_text
+from ringscope.grading.submissions.remembered import mark_as_repeatable
 from ringscope.peers.cpp.code import CppCode
 from ringscope.peers.cpp.compiler_errors import Diagnostic
 from ringscope.peers.cpp.folder import REPLACED, files_of, read_solution, units_of
@@ -68,6 +73,7 @@ from ringscope.peers.cpp.hand_in import SUBMITTED_FILES, has_framework
 from ringscope.peers.cpp.restoring import Edit, Restored, restore_framework, write_makefile
 from ringscope.peers.cpp.review import describe_needed_edits, describe_untested_edits, name_edits
 from ringscope.peers.python.loading.sources import NodeSources
+from ringscope.simulation.determinism import find_memory_dependence
 from ringscope.simulation.scenario import Scenario, ScenarioError
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.parallel.start import usable_cores
@@ -139,12 +145,15 @@ class Confirmer:
         self._graded = scenarios
         self._seeds = seeds
         self._explains = explains
-        self._jobs = jobs or usable_cores()
+        self._jobs = jobs
         self._scenarios = {str(course_test(scenario)): scenario for scenario in scenarios}
         self._code = cast(CppCode, scenarios[0].code)
         self.evidence = Evidence(self._code.review)
         self._notes: list[str] = []
         self._has_own_makefile = True
+        self._memory_check: Future[bool] | None = None  # Its result is true if the code passes.
+        self._has_other_inputs = False  # Whether more than the seed is known to decide a run.
+        self._has_fewer_seeds = False  # Whether seeds were left out, because the runs are slow.
         losing = {points.name for points in live.scenarios if points.points < points.max}
         losing.add(live.scenario)
         if is_our_limit(live.next):
@@ -153,6 +162,7 @@ class Confirmer:
         self._doubted = [
             test for test, scenario in self._scenarios.items() if scenario.name in losing
         ]
+        self._has_passed_live = live.next is None and not self._doubted
 
     def run(self, folder: Path | None) -> Iterator[Standing]:
         """Yield the progress, and then the final grade. Close the iterator to cancel.
@@ -190,17 +200,31 @@ class Confirmer:
         evidence = self.evidence
         self._has_own_makefile = not isinstance(files.get("Makefile"), MemoryFile)
         yield self._progress()
-        with SeededProgram(files, self._jobs) as program:
+        memory = PassMemory(files, folder, self._scenarios, self._seeds)
+        if self._has_passed_live and (known := memory.recall()):
+            evidence.official.runs.update(known.runs)
+            evidence.unlike_live = known.unlike_live
+            self._note(*known.notes)
+            return
+        # The build leaves a core idle, so we use it for the memory check.
+        with ThreadPoolExecutor(1) as examiner:
+            self._memory_check = examiner.submit(self._passes_memory_check)
+            yield from self._build_and_run(files, folder, memory)
+
+    def _build_and_run(self, files: Files, folder: Path, memory: PassMemory) -> Iterator[Standing]:
+        evidence = self.evidence
+        with SeededProgram(files, self._jobs or usable_cores()) as program:
             compared = program.sources if self._has_own_makefile else folder
             if read_solution(compared, set()) != self._code.sources:
                 raise _ImpossibleError(_SAVED)
             sources = read_solution(program.sources, set(), _DRIVER_FILES)
             program.has_real_time = _measures_time(sources)
+            self._has_other_inputs = program.has_real_time
             restored = self._build(program, restore_framework(sources))
             if restored is None:
                 return
             evidence.unlike_live = self._list_unlike_tests(program, restored)
-            yield from self._run_scenarios(program, evidence.official)
+            runner = yield from self._run_scenarios(program, evidence.official)
             if evidence.official.failures and (edits := self._list_changes(files, restored)):
                 self._discard_runs(edits)
                 return
@@ -223,6 +247,31 @@ class Confirmer:
                     self._current_grade = explain_official_runs(
                         self._current_grade, self._scenarios, evidence.official, program, crash
                     )
+            with suppress(*_MACHINE_ERRORS):
+                if self._is_lasting_pass() and runner.is_repeatable():
+                    runs = dict(evidence.official.runs)
+                    memory.remember(OfficialPass(runs, list(evidence.unlike_live), self._notes))
+                    mark_as_repeatable(self._code)
+
+    def _depends_only_on_seed(self) -> bool:
+        """Return whether nothing but the seed seems to decide a run. Waits for the memory check."""
+        assert self._memory_check is not None
+        return self._memory_check.result() and not self._has_other_inputs
+
+    def _may_optimise(self) -> bool:
+        return self._depends_only_on_seed() and not self.evidence.review.suspects
+
+    def _passes_memory_check(self) -> bool:
+        with suppress(*_MACHINE_ERRORS):  # For example, the code has no live runs.
+            return not (find_memory_dependence(self._graded[0]) or self._code.has_run_away)
+        return False
+
+    def _is_lasting_pass(self) -> bool:
+        """Return whether all runs have passed, with no sign that chance has mattered."""
+        evidence = self.evidence
+        is_whole = not (evidence.limited or evidence.review.main_obstacle or self._has_fewer_seeds)
+        has_no_flaw = all(is_flawless(seeded.run) for seeded in evidence.official)
+        return self._has_passed_live and is_whole and has_no_flaw and self._depends_only_on_seed()
 
     def _list_unlike_tests(self, program: SeededProgram, restored: Restored) -> list[str]:
         """Return the tests in which the code can tell a live run from an official run."""
@@ -316,7 +365,10 @@ class Confirmer:
     def _progress(self, done: int = 0, total: int = 0) -> Standing:
         return as_pending(self._current_grade, done, total)
 
-    def _run_scenarios(self, program: SeededProgram, official: OfficialRuns) -> Iterator[Standing]:
+    def _run_scenarios(
+        self, program: SeededProgram, official: OfficialRuns
+    ) -> Generator[Standing, None, SeedRunner]:
+        """Add the runs to `official`, and yield the progress. Returns the runner that made them."""
         # More seeds only make a pass more certain, and an obstacle rules out a pass.
         has_obstacle = self.evidence.review.main_obstacle is not None
         thorough = [name for name in self._scenarios if name in TESTS["mp1"] and not has_obstacle]
@@ -329,17 +381,23 @@ class Confirmer:
         def add_runs(names: Sequence[str], count: int) -> Iterator[Standing]:
             wanted = list_missing(names, count)
             total = len(official) + len({*wanted, *list_missing(thorough, THOROUGH_RUNS)})
-            for (name, seed), run in zip(wanted, program.run_all(wanted), strict=True):
+            for (name, seed), run in zip(wanted, runner.run_all(wanted), strict=True):
                 if run is None:
                     official.skipped += 1
                 else:
                     official.runs[name][seed] = run
                     yield self._progress(len(official), total)
 
+        names = list(self._scenarios)
+        planned = {*list_missing(names, MIN_RUNS), *list_missing(thorough, THOROUGH_RUNS)}
+        runner = SeedRunner(program, len(planned), self._may_optimise)
+        if thorough and self._memory_check:
+            # The time of the memory check must not make the runs seem slow.
+            self._memory_check.result()
         try:
-            seconds_before = _read_seconds_of_children()
-            yield from add_runs(list(self._scenarios), MIN_RUNS)
-            if _read_seconds_of_children() - seconds_before > _SLOW_RUN_SECONDS * len(official):
+            yield from add_runs(names, MIN_RUNS)
+            if thorough and runner.seconds_per_run > _SLOW_RUN_SECONDS:
+                self._has_fewer_seeds = True
                 thorough.clear()
             if not official.failures:
                 yield from add_runs(thorough, THOROUGH_RUNS)
@@ -348,6 +406,12 @@ class Confirmer:
         except _MACHINE_ERRORS:
             if not official.failures:  # Otherwise the runs so far are enough.
                 raise
+        if not runner.is_refuted:
+            return runner
+        self._has_other_inputs = True
+        official.runs.clear()
+        official.skipped = 0
+        return (yield from self._run_scenarios(program, official))
 
     def _find_repeatable_failure(self, program: SeededProgram) -> Iterator[Standing]:
         """Replace runs that have failed in real time by runs that fail with the seeded clock."""
@@ -427,15 +491,6 @@ class Confirmer:
         assert self._live_report is not None
         [report] = with_evidence([self._live_report], self._graded, self._code, evidence)
         return with_result(with_obstacle(current_grade, evidence.review), self._graded, report)
-
-
-def _read_seconds_of_children() -> float:
-    """Return the processor time of all finished child processes.
-
-    Unlike the duration of a run, it hardly grows when the machine is busy.
-    """
-    times = os.times()
-    return times.children_user + times.children_system
 
 
 def _measures_time(sources: NodeSources) -> bool:

@@ -31,6 +31,11 @@ def has_passed(section: Section) -> bool:
     return all(check.passed for check in section.checks)
 
 
+def is_flawless(run: ProgramRun) -> bool:
+    """Return whether `run` has passed all checks, and its program has exited normally."""
+    return run.ended_well and has_passed(run.section)
+
+
 def pad_seeds(seeds: Sequence[int], count: int) -> list[int]:
     """Extend `seeds` to at least `count` items, by counting up from the last seed."""
     return [*seeds, *range(seeds[-1] + 1, seeds[-1] + 1 + count - len(seeds))]

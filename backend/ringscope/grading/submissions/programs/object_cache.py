@@ -10,6 +10,7 @@ import shutil
 from collections import defaultdict
 from collections.abc import Callable, Iterable, Sequence
 from contextlib import suppress
+from functools import partial
 from pathlib import Path
 from threading import Lock
 from typing import NamedTuple
@@ -59,8 +60,9 @@ class ObjectCache:
 
     Args:
         folder: The folder for the cache, which must not exist yet.
-        toolchain: A value that identifies the compiler and any extra flags. If given, objects are
-            also kept in the user's permanent build cache. Pass it only for the user's own code.
+        toolchain: A value that identifies the compiler and any extra flags. If given, objects and
+            precompiled headers are also kept in the user's permanent build cache. Pass it only for
+            the user's own code.
         map_units: A replacement for `map`, to compile the files of one program in parallel.
     """
 
@@ -95,13 +97,7 @@ class ObjectCache:
         found = (_Unit(m[1], f"{m[2]} -g0", _sources(work, f"{m[1]}.cpp")) for m in matches)
         units = [unit for unit in found if unit.sources]
         warnings = ""
-        missing = sum(not self._restore(self._path(u.command, u.sources, ".o")) for u in units)
-        # If the user has changed only one or two files, precompiling costs more time than it saves.
-        precompiles = missing > 2 or not self._toolchain
-
-        def compile_unit(unit: _Unit) -> Path:
-            return self._object(unit, precompiles, run, limits)
-
+        compile_unit = partial(self._object, run=run, limits=limits)
         for unit, kept in zip(units, self._map(compile_unit, units), strict=True):
             if not (compiled := kept.read_bytes()):  # Make will report the error.
                 break
@@ -110,18 +106,18 @@ class ObjectCache:
             warnings += kept.with_suffix(".txt").read_text("utf-8", "replace")
         return warnings
 
-    def _object(self, unit: _Unit, precompiles: bool, run: Runner, limits: SandboxLimits) -> Path:
+    def _object(self, unit: _Unit, run: Runner, limits: SandboxLimits) -> Path:
         """Return the path of the object file for the source `unit`, compiling it if not cached.
 
-        The file is empty if compilation failed. `precompiles` allows using a precompiled header.
+        The file is empty if compilation failed.
         """
         (stem, flags, sources) = unit
         command = unit.command
         kept = self._path(command, sources, ".o")
         with self._locks[kept.name]:
-            if not kept.exists():
+            if not (kept.exists() or self._restore(kept)):
                 work = _sandbox_with(kept.with_suffix(""), sources)
-                if precompiles and _begins_with_header(f"{stem}.cpp", sources):
+                if _begins_with_header(f"{stem}.cpp", sources):
                     self._link_precompiled_header(work, flags, sources[_HEADER], run, limits)
                     command += f" -include {_HEADER}"
                 _compile(command, work / f"{stem}.o", kept, run, limits)
@@ -129,7 +125,7 @@ class ObjectCache:
         return kept
 
     def _restore(self, kept: Path) -> bool:
-        """Copy an object file from the user's permanent build cache to the path `kept`.
+        """Copy an object file or a header from the user's permanent build cache to `kept`.
 
         Returns whether it was found there.
         """
@@ -140,6 +136,7 @@ class ObjectCache:
             if (warnings := cache.read_note(stored)) is not None:
                 kept.with_suffix(".txt").write_text(warnings, "utf-8")
                 shutil.copyfile(stored, kept)
+                kept.chmod(0o444)
                 return True
         return False
 
@@ -162,13 +159,14 @@ class ObjectCache:
         name = f"{_HEADER}.gch"
         kept = self._path(command, {_HEADER: text}, ".gch")
         with self._locks[kept.name], suppress(OSError):
-            if not kept.exists():
+            if not (kept.exists() or self._restore(kept)):
                 # Creating a hard link updates a file's ctime, so the most recently used ones stay.
                 headers = sorted(self._folder.glob("*.gch"), key=lambda path: -path.stat().st_ctime)
                 for old in headers[_MAX_HEADERS - 1 :]:
                     old.unlink()
                 header_work = _sandbox_with(kept.with_suffix(""), {_HEADER: text})
                 _compile(command, header_work / name, kept, run, limits)
+                self._store(kept)
             if kept.stat().st_size:
                 (work / name).hardlink_to(kept)
 

@@ -49,9 +49,14 @@ def compute_cache_key(
 
 
 def compute_work_key(submission: Submission, files: Files) -> str:
-    """Return a hash that is equal for the submissions of one batch that can share their runs."""
+    """Return a key that is equal for the submissions of one batch that can share their runs."""
     main = next(iter(submission.files)) if submission.is_node else ""
-    digest = hashlib.sha256(ascii((submission.kind, main, submission.lent)).encode())
+    return ascii((submission.kind, main, submission.lent, hash_files(files)))
+
+
+def hash_files(files: Files) -> str:
+    """Return a hash of the names, permissions and contents of the `files` that a build gets."""
+    digest = hashlib.sha256()
     for path, file in sorted(files_to_copy(files).items()):
         with file.open() as opened:
             content = opened.read()

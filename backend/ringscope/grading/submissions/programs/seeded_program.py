@@ -4,12 +4,13 @@
 """
 
 import hashlib
+import os
 import queue
 import shutil
 import tempfile
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import ExitStack
+from concurrent.futures import Future, ThreadPoolExecutor
+from contextlib import ExitStack, suppress
 from functools import partial
 from pathlib import Path
 from typing import Self
@@ -61,14 +62,29 @@ from ringscope.peers.python.loading.sources import NodeSources
 
 #: The limits are the defaults of `grade-program`.
 _OPTIONS = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None)
-#: The time budget per run, in seconds. A typical run of a store takes a sixth of this, so it fits
-#: on a busy machine too. A full network makes a run ten times slower.
-_SECONDS_PER_RUN = 2.0
+#: The folders of the build that the course would make, and of a faster one.
+OFFICIAL_BUILD = "build"
+OPTIMISED_BUILD = "optimised"
+#: These flags make g++ optimise, but keep the usual effect of the most common undefined behaviour.
+#: The sanitizer adds no checks. It lets a function end without `return`, as in the template.
+_OPTIMISING = (
+    "-O1 -fwrapv -fno-delete-null-pointer-checks -fno-aggressive-loop-optimizations "
+    "-fno-lifetime-dse -U_FORTIFY_SOURCE -fsanitize=unreachable -fsanitize-undefined-trap-on-error"
+)
 #: The course's network clears 29 MB of counters. With huge pages, this causes few page faults,
 #: which saves a quarter of a typical run of MP1. Other C libraries ignore the variable.
 _HUGE_PAGES = "GLIBC_TUNABLES=glibc.malloc.hugetlb=1"
 #: The exit code with which `failed_allocation.cpp` ends a program.
 _NO_MEMORY_CODE = 113
+
+
+def read_seconds_of_children() -> float:
+    """Return the processor time of all finished child processes.
+
+    Unlike the duration of a run, it hardly grows when the machine is busy.
+    """
+    times = os.times()
+    return times.children_user + times.children_system
 
 
 class SeededProgram:
@@ -84,13 +100,15 @@ class SeededProgram:
         sources: The folder with the copy. Builds and runs use further copies of it.
         has_real_time: Whether the clock of the next build follows real time. A seed then may not
             repeat its run.
+        build_seconds: The processor time of the last official build.
     """
 
     def __init__(self, files: Files, jobs: int) -> None:
         self._files = files
-        self._jobs = jobs
+        self.jobs = jobs
         self._compiler = find_compiler()
         self.has_real_time = False
+        self.build_seconds = 0.0
         self._caches: dict[str, ObjectCache] = {}
         self._slots: queue.Queue[int] = queue.Queue()
         for slot in range(jobs):
@@ -103,10 +121,11 @@ class SeededProgram:
             check_disk_space(self._base)
             janitor = Janitor(self._base)
             cleanup.callback(janitor.close)
-            self._sandboxes = Sandboxes(self._base, slots=self._jobs, janitor=janitor)
+            self._sandboxes = Sandboxes(self._base, slots=self.jobs, janitor=janitor)
             cleanup.callback(self._sandboxes.close)
             self._clock = SeededClock(self._compiler, self._sandboxes, self._base)
-            self._pool = ThreadPoolExecutor(self._jobs)
+            self._builder = cleanup.enter_context(ThreadPoolExecutor(1))
+            self._pool = ThreadPoolExecutor(self.jobs)
             cleanup.callback(self._pool.shutdown, cancel_futures=True)
             cleanup.callback(self._sandboxes.stop)
             self.use_sources(None)
@@ -127,46 +146,47 @@ class SeededProgram:
 
     def build(self) -> Build:
         """Run `make clean` and `make`. Compiler errors are returned in the result, not raised."""
-        return self._build(self._base / "build", {})
+        seconds_before = read_seconds_of_children()
+        built = self._build(self._base / OFFICIAL_BUILD, {}, self._with_clock)
+        self.build_seconds = read_seconds_of_children() - seconds_before
+        return built
 
-    def _build(self, sandbox: Path, edits: Mapping[str, str]) -> Build:
+    def start_optimised_build(self) -> Future[bool]:
+        """Start the build `OPTIMISED_BUILD`. The result is whether the build has worked."""
+        return self._builder.submit(self._build_optimised)
+
+    def _build_optimised(self) -> bool:
+        if not self._compiler.name.startswith("g++"):
+            return False
+        with suppress(GraderError, OSError):  # The official build is enough for a grade.
+            source = Path(__file__).with_name("huge_pages.cpp")
+            wrapper = self._clock.share_compiled([source], ["-O1", "-fPIC", "-c"], "huge_pages.o")
+            compiler = self._with_clock
+            compiler = compiler._replace(command=[*compiler.command, f"-Wl,--wrap=_Znwm,{wrapper}"])
+            return self._build(self._base / OPTIMISED_BUILD, {}, compiler, _OPTIMISING).built
+        return False
+
+    def _build(
+        self, sandbox: Path, edits: Mapping[str, str], compiler: Compiler, flags: str = ""
+    ) -> Build:
         """Build the program in `sandbox`, with the texts in `edits` in place of these files."""
-        objects = self._object_cache("objects")
+        objects = self._object_cache("optimised-objects" if flags else "objects", flags)
         # The course's make runs one command at a time, and a sloppy Makefile may rely on that.
-        for jobs in dict.fromkeys((self._jobs, 1)):
+        for jobs in dict.fromkeys((self.jobs, 1)):
             remove(sandbox)
             work = new_sandbox(sandbox)
             shutil.copytree(self.sources, work, dirs_exist_ok=True)
             for path, text in edits.items():
                 (work / path).write_text(text, "utf-8")
-            run = with_compiler(partial(self._run_command, make_jobs=jobs), self._with_clock)
+            run = with_compiler(partial(self._run_command, make_jobs=jobs), compiler, flags)
             if (built := build(sandbox, run, _OPTIONS.build_limits, objects)).built:
                 break
         cache.trim()
         return built
 
-    def run_all(self, wanted: Sequence[tuple[str, int]]) -> Iterator[ProgramRun | None]:
-        """Run the (scenario name, seed) pairs in `wanted` in parallel, and yield results in order.
-
-        The remaining runs are skipped once some run has lost points and the time budget is used up.
-        They are also skipped after a run has reached the time limit, which takes very long. None is
-        yielded for each skipped run.
-        """
-        has_failed = False
-        has_timed_out = False
-        seconds_left = _SECONDS_PER_RUN * len(wanted)
-
-        def run_if_useful(name_and_seed: tuple[str, int]) -> ProgramRun | None:
-            nonlocal has_failed, has_timed_out, seconds_left
-            if has_timed_out or (has_failed and seconds_left < 0):
-                return None
-            result = self.run(*name_and_seed)
-            has_failed |= result.section.total < result.section.max
-            has_timed_out |= result.ended == "stopped: time"
-            seconds_left -= result.seconds
-            return result
-
-        return self._pool.map(run_if_useful, wanted)
+    def map[T, R](self, function: Callable[[T], R], items: Iterable[T]) -> Iterator[R]:
+        """Like `map`, but with one thread for each job. `function` may run, but must not build."""
+        return self._pool.map(function, items)
 
     def lacks_memory(self, name: str, seed: int) -> bool:
         """Repeat a run that has crashed, and return whether it reaches the limit on memory."""
@@ -182,7 +202,12 @@ class SeededProgram:
         Returns None if the log now differs from the first one, whose hash is `digest`.
         """
         logs: list[bytes] = []
-        self.run(name, seed, on_log=logs.append)
+
+        def read_log(sandbox: Path) -> None:
+            with log_of(sandbox) as log:
+                logs.append(log.read())
+
+        self.run(name, seed, on_end=read_log)
         if hashlib.sha256(logs[0]).hexdigest() != digest:
             return None
         path = cache.entry("official log", digest) / "dbg.log"
@@ -197,7 +222,7 @@ class SeededProgram:
         Nothing is yielded if the copy does not build. The program itself does not change.
         """
         sandbox = self._base / "edited"
-        if self._build(sandbox, edits).built:
+        if self._build(sandbox, edits, self._with_clock).built:
             for seed in seeds:
                 yield self.run(name, seed, build_name=sandbox.name)
 
@@ -222,12 +247,13 @@ class SeededProgram:
         seed: int,
         *,
         variables: Sequence[str] = (),
-        build_name: str = "build",
-        on_log: Callable[[bytes], object] | None = None,
+        build_name: str = OFFICIAL_BUILD,
+        on_end: Callable[[Path], object] = lambda sandbox: None,
     ) -> ProgramRun:
         """Run one of the course's scenarios with the built program, and grade its log.
 
-        `variables` are additional environment variables, as `NAME=VALUE`.
+        `variables` are additional environment variables, as `NAME=VALUE`. `on_end` is called with
+        the run's sandbox, before that is deleted.
         """
         built = self._base / build_name / "work"
         sandbox = self._base / f"{name}-{seed}"
@@ -238,9 +264,7 @@ class SeededProgram:
         try:
             run = partial(self._run_command, seed=seed, variables=variables)
             result = run_scenario(test, built, sandbox, run, _OPTIONS.limits)
-            if on_log:
-                with log_of(sandbox) as log:
-                    on_log(log.read())
+            on_end(sandbox)
             return result
         finally:
             remove(sandbox)
@@ -266,9 +290,8 @@ class SeededProgram:
 
     def _object_cache(self, name: str, flags: str = "") -> ObjectCache:
         toolchain = flags, self._compiler, self._compiler.flags
-        map_units: Callable[..., Iterable[Path]] = self._pool.map
         if name not in self._caches:
-            self._caches[name] = ObjectCache(self._base / name, toolchain, map_units)
+            self._caches[name] = ObjectCache(self._base / name, toolchain, self.map)
         return self._caches[name]
 
     @property
