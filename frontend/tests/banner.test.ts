@@ -1,5 +1,5 @@
 import { describe, expect, it } from "vitest";
-import { type Banner, composeBanner, describeDeed, type NewestFault } from "../src/run/banner";
+import { type Banner, composeBanner, describeDeed, describePlan, type NewestFault } from "../src/run/banner";
 import type { Headline } from "../src/run/headline";
 import type { RunResult } from "../src/run/runResult";
 import type { ActionInfo } from "../src/wire";
@@ -98,4 +98,12 @@ describe("what the user did", () => {
       "You ended the faults, after 3 other actions.",
     );
   });
+});
+
+it("a long list of planned actions shows only the last five", () => {
+  const actions = Array.from({ length: 1000 }, (_, key) => `READ k${key}`);
+  expect(describePlan(actions, 50)).toBe(
+    "1,000 actions planned for tick 50: …, READ k995, READ k996, READ k997, READ k998, READ k999",
+  );
+  expect(describePlan(["FAIL 3"], 50)).toBe("1 action planned for tick 50: FAIL 3");
 });

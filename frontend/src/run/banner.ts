@@ -51,6 +51,8 @@ const RANKS = { required: 0, heading: 1, cause: 2, advice: 3, moreCause: 4, cont
 const MAX_HEADING_LENGTH = 90;
 /** If the user's actions need more characters than this, only the last one is named. */
 const MAX_DEED_LENGTH = 60;
+/** A script can plan a thousand actions, whose list would fill the window. */
+const MAX_PLANNED_SHOWN = 5;
 const SEVERITIES: Readonly<Record<Headline["tone"], number>> = { good: 0, plain: 0, doubtful: 1, bad: 2 };
 
 const splitSentences = (text = ""): string[] => text.split(/(?<=\.) (?=[A-Z\d“])/).filter(Boolean);
@@ -184,4 +186,12 @@ export function describeDeed(lines: readonly string[], actions: readonly ActionI
   if (done.length < wanted.size) return `You added ${plural(lines.length, "fault")}.`;
   if (text.length <= MAX_DEED_LENGTH || done.length === 1) return `You ${text}.`;
   return `You ${done.at(-1)!.words}, after ${plural(done.length - 1, "other action")}.`;
+}
+
+/** Describe the `actions` that wait for `tick`, or return "" if there are none. A long list shows only its end. */
+export function describePlan(actions: readonly string[], tick: number): string {
+  if (!actions.length) return "";
+  const omitted = actions.length > MAX_PLANNED_SHOWN ? "…, " : "";
+  const shown = actions.slice(-MAX_PLANNED_SHOWN).join(", ");
+  return `${plural(actions.length, "action")} planned for tick ${tick}: ${omitted}${shown}`;
 }

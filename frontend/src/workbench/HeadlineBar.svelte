@@ -1,11 +1,10 @@
 <script lang="ts">
   /** The banner of a run (banner.ts), with the link to its evidence, *Undo*, *Details*, and one next step. */
   import { tick } from "svelte";
-  import { composeBanner, describeDeed, type NewestFault } from "../run/banner";
+  import { composeBanner, describeDeed, describePlan, type NewestFault } from "../run/banner";
   import type { Headline } from "../run/headline";
   import type { Run } from "../run/run.svelte";
   import { nodeOnPage } from "../run/nodeOnPage.svelte";
-  import { plural } from "../run/phrasing";
   import { withVerdict } from "../run/results";
   import { servedFiles } from "../run/servedFiles.svelte";
   import { describeSurvival } from "../run/survival";
@@ -53,12 +52,7 @@
     const deed = describeDeed(isAfterHarm ? run.lastFault.map(atLineOf) : fault.lines, actions);
     return { deed, answer: answers[0]!, isRecovering: fault.is_recovering, isAfterHarm };
   });
-  const plan = $derived.by(() => {
-    const actions = run.pendingActions;
-    return actions.length
-      ? `${plural(actions.length, "action")} planned for tick ${run.end}: ${actions.join(", ")}`
-      : "";
-  });
+  const plan = $derived(describePlan(run.pendingActions, run.end));
   const banner = $derived(composeBanner(lines, result, newestFault, plan));
   const fullText = $derived(banner.sentences.map(({ text }) => text).join(" "));
   /** Only a final result makes the banner green. */
