@@ -18,6 +18,7 @@ export class Checker {
   failed = $state("");
   private timer: ReturnType<typeof setTimeout> | undefined;
   private requests = 0;
+  private latestCheck = Promise.resolve();
 
   constructor(private readonly ask: typeof checkText = checkText) {}
 
@@ -28,10 +29,12 @@ export class Checker {
     this.timer = setTimeout(() => void this.send(name, text, request), DEBOUNCE_MS);
   }
 
-  /** Check `text` without a delay. */
-  checkNow(name: string, text: string): Promise<void> {
+  /** Check `text` without a delay. If a later call replaces this check, wait for that call's result instead. */
+  async checkNow(name: string, text: string): Promise<void> {
     clearTimeout(this.timer);
-    return this.send(name, text, ++this.requests);
+    this.latestCheck = this.send(name, text, ++this.requests);
+    let awaited;
+    while (awaited !== this.latestCheck) await (awaited = this.latestCheck);
   }
 
   close(): void {

@@ -44,6 +44,8 @@
   let words: readonly ConfWord[] = $state.raw([]);
   let run = $state.raw<RunInfo | null>(null);
   let problem: Problem | null = $state.raw(null);
+  /** Whether the first text has been checked. Until then, the fields must stay as the URL has them. */
+  let isLoaded = $state(false);
   let formError = $state("");
   let experiment = $state.raw<Experiment | null>(null);
   const base = $derived.by(() => {
@@ -84,6 +86,7 @@
       await checkText();
       const first = names[0] ?? constants[0]?.name;
       if (!initialRoute.x && first) choose(fields[0], first);
+      isLoaded = true;
     } catch (error) {
       if (!(error instanceof ApiError)) throw error;
       problem = error.problem;
@@ -215,7 +218,7 @@
           {#each scenarios as { name }, i (i)}<option>{name}</option>{/each}
         </select>
       </label>
-      {#if draft}
+      {#if draft && isLoaded}
         {#key draft}<ScenarioLines {draft} {checker} isOpen={scenario === OWN_TEXT} onedit={followText} />{/key}
       {/if}
       {#each fields as field, i (i)}
