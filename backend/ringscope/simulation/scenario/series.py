@@ -218,10 +218,10 @@ def _read_interval(line: LineParser) -> int:
 
 def _parse_load(line: LineParser) -> Load:
     readers = {"KEYS": _read_keys, "READS": ProbabilityType().parse, "UNTIL": UntilType().parse}
-    rate = {}
+    load = Load(line.tick)
     if line.words and not line.next_is(*readers):
-        rate["rate"] = _read_rate(line)
-    return Load(line.tick, **rate, **_read_options(line, readers))
+        load = Load(line.tick, _read_rate(line))
+    return replace(load, **_read_options(line, readers))
 
 
 def _read_rate(line: LineParser) -> float:

@@ -103,7 +103,7 @@ def add_series(
 def _replace_lines(text: str, replacements: Mapping[int, str]) -> str:
     """Return the valid `.conf` text with other `AT` lines at these line numbers."""
     text = normalize_text(text)
-    parts = []
+    parts: list[str] = []
     end = 0
     for entry in parse_entries(text, ErrorCollector("")):
         if entry.key is None and entry.line in replacements:
