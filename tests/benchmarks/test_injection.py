@@ -1,5 +1,7 @@
 """The benchmark of injected actions compares the time for each action."""
 
+from itertools import count
+
 import pytest
 from tests.benchmarks.conftest import by_name
 
@@ -10,6 +12,7 @@ from ringscope.benchmarks import injection
 def test_growth_of_injection_is_relative_to_the_number_of_actions(bench, monkeypatch):
     monkeypatch.setattr(injection, "_FEW_ACTIONS", 2)
     monkeypatch.setattr(injection, "_MANY_ACTIONS", 8)
+    bench.clock = count().__next__
     injection.injection(bench)
-    # On the fake clock, both runs take equally long.
+    # On this clock, both runs take equally long.
     assert by_name(bench)["injection.growth"].median == 2 / 8
