@@ -29,7 +29,8 @@ MEMBERS = {
     "rs.events": "Hop ReplyState ReplyTally",
     "rs.events.Hop": "source target tick",
     "rs.events.ReplyTally": "is_write quorum replicas states tick",
-    "rs.measures": "balance detection false_alarms hops messages outcomes staleness traffic",
+    "rs.measures": """availability balance detection false_alarms hops messages outcomes recovery
+        staleness traffic""",
     "rs.plots": "TEMPLATE copies members traffic",
     "rs.ring": "key_position peer_positions",
     "rs.Measure": "needs_messages on_event result",
@@ -137,7 +138,7 @@ OPTIONS = {
     "run": "jobs json membership node out properties seed seeds",
     "serve": """demo embed-from grade-programs guest-programs host instance log-format membership
         no-guests nodes port public-url token-file trusted-proxy""",
-    "sweep": "dask jobs measure membership node out seeds vary",
+    "sweep": "dask jobs measure membership node out seeds since vary",
     "verify": "membership node seed",
     "why": "by failed full incident json membership message node operation removed seed violated",
 }

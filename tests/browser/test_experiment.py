@@ -120,3 +120,16 @@ def test_names_of_an_edited_scenario_are_varied_and_stay_in_the_link(
     expect(page.get_by_role("banner")).to_contain_text("$loss 50%, seed 1")
     run = page.request.get(page.url.split("?")[0].replace(address, f"{address}/api")).json()
     assert "AT 10 DROP 0.5\n" in run["conf"]
+
+
+def test_availability_from_a_tick_and_recovery_are_shown(open_page: OpenPage) -> None:
+    page = open_page("/experiment?scenario=two-crashes&x=T_CLEANUP&x-values=15,30")
+    page.get_by_label("Seeds").fill("2")
+    page.get_by_label("availability from tick").fill("50")
+    with page.expect_request("**/api/experiments") as sent:
+        page.keyboard.press("Enter")
+    assert sent.value.post_data_json["since"] == 50
+    chart = "[data-chart='Ticks from a crash until all keys have their copies'] [data-point]"
+    expect(page.locator(chart)).to_have_count(2)
+    expect(page.get_by_role("region", name="Results")).to_contain_text("(availability)")
+    expect(page).to_have_url(re.compile("since=50"))

@@ -98,3 +98,12 @@ def test_commands_refuse_a_missing_or_wrong_value_for_a_name(
     result = invoke(*words.split(), str(conf))
     assert (result.exit_code, result.stdout) == (2, "")
     assert message in result.stderr
+
+
+def test_since_sets_the_first_tick_of_the_availability(invoke: Invoke, tmp_path: Path) -> None:
+    conf = tmp_path / "silent.conf"
+    conf.write_text("MAX_NNB: 6\nTICKS: 70\nAT 20 CREATE tea hot\nAT 40 DROP 1\nAT 45 READ tea\n")
+    words = ["sweep", str(conf), "--seeds", "1", "--jobs", "1", "--measure"]
+    assert invoke(*words, "availability").stdout.splitlines()[1] == "1,0.5,0"
+    assert invoke(*words, "availability", "--since", "21").stdout.splitlines()[1] == "1,0.0,0"
+    assert invoke(*words, "recovery", "--since", "21").exit_code == 2

@@ -37,6 +37,7 @@
     { setting: initialRoute.by, text: initialRoute.byValues },
   ] as [{ setting: string; text: string }, { setting: string; text: string }]);
   let seeds = $state(initialRoute.seeds ?? DEFAULT_SEEDS);
+  let since = $state(initialRoute.since ?? 0);
   /** The typed values of the names that are not varied. */
   const numbers: Record<string, string> = $state(Object.fromEntries(new URLSearchParams(initialRoute.numbers)));
 
@@ -134,7 +135,7 @@
       if (missing) throw new RangeError(`Enter a value for ${missing}, or vary it.`);
       formError = "";
       const fixed = Object.fromEntries(fixedNames.map((name) => [name, numbers[name]!]));
-      return { name: draft.name, text: draft.text, factors, numbers: fixed, seeds };
+      return { name: draft.name, text: draft.text, factors, numbers: fixed, seeds, since };
     } catch (error) {
       if (!(error instanceof RangeError)) throw error;
       formError = error.message;
@@ -143,7 +144,7 @@
   }
 
   function runQuestion(question: ReadyQuestion) {
-    [scenario, seeds] = [question.scenario, READY_SEEDS];
+    [scenario, seeds, since] = [question.scenario, READY_SEEDS, 0];
     draft?.revert();
     [checker.constants, checker.names] = [[], []];
     fields[0] = { setting: question.setting, text: question.values };
@@ -170,6 +171,7 @@
       conf: isOwnText ? design.text : "",
       numbers: new URLSearchParams(design.numbers).toString(),
       seeds,
+      since: since || null,
       x: x.setting,
       xValues: x.text,
       by: by.setting,
@@ -261,6 +263,9 @@
         <label>Value of {name}<input required autocomplete="off" maxlength="40" bind:value={numbers[name]} /></label>
       {/each}
       <label>Seeds for each point<input type="number" required min="1" step="1" bind:value={seeds} /></label>
+      <label>
+        Measure the availability from tick<input type="number" required min="0" step="1" bind:value={since} />
+      </label>
       <button class="primary" disabled={!words.length}>Run the experiment</button>
       {#if formError}<p class="notice bad" role="alert">{formError}</p>{/if}
     </form>

@@ -31,7 +31,7 @@
   const varying = $derived(
     measures.filter((name) => runs.some(({ numbers }) => numbers[name] !== runs[0]!.numbers[name])),
   );
-  const CLIENT_MEASURES = ["success", "failure", "timeout", "unanswered", "reads", "stale"];
+  const CLIENT_MEASURES = ["success", "failure", "timeout", "unanswered", "reads", "stale", "undecided"];
   const hasClients = $derived(runs.some(({ numbers }) => CLIENT_MEASURES.some((name) => numbers[name])));
   const constant = $derived(
     measures.filter(

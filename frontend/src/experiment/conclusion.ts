@@ -25,9 +25,9 @@ const MAX_DECIMALS = 20;
 /** Put a title's first letter in lower case, unless it starts a name in capitals such as `T_FAIL`. */
 const lower = (title: string) => title.replace(/^[A-Z](?=[a-z])/, (first) => first.toLowerCase());
 
-/** Format two different means with enough decimal places to tell them apart. */
-function formatMeans(...means: [number, number]): string[] {
-  for (let digits = 1; ; digits++) {
+/** Format two different means with at least `minDigits` decimal places, and enough to tell them apart. */
+function formatMeans(means: [number, number], minDigits: number): string[] {
+  for (let digits = minDigits; ; digits++) {
     const texts = means.map((mean) =>
       mean.toLocaleString("en", { maximumFractionDigits: mean >= 100 ? digits - 1 : digits }),
     );
@@ -47,7 +47,8 @@ function describeChange(measure: string, ...groups: (readonly MeasuredRun[])[]):
     after!.low! > before!.high! + EPSILON ? "rise" : after!.high! < before!.low! - EPSILON ? "fall" : null;
   const means: [number, number] = [before!.y, after!.y];
   if (!direction || Math.abs(means[1] - means[0]) < MIN_CHANGE * Math.max(...means.map(Math.abs))) return [];
-  const [from, to] = formatMeans(...means);
+  // An availability of 0.96 must not be shown as 1.
+  const [from, to] = formatMeans(means, measure === "availability" ? 3 : 1);
   return [`${lower(measureTitle(measure))} ${direction} from ${from} to ${to}`];
 }
 

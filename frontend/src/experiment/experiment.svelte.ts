@@ -16,6 +16,8 @@ export interface Design {
   /** The values of those names in `text` that are not varied. */
   readonly numbers: Readonly<Record<string, string>>;
   readonly seeds: number;
+  /** The first tick whose operations count for the availability. */
+  readonly since: number;
 }
 
 /** Return the total number of runs in an experiment: one for each seed and each combination of values. */

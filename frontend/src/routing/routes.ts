@@ -145,6 +145,8 @@ const EXPERIMENT = {
   numbers: field("numbers", text),
   /** The number of seeds, or null if the form has not been submitted. */
   seeds: field("seeds", integer),
+  /** The first tick whose operations count for the availability. Null means all ticks. */
+  since: field("since", integer),
 };
 
 /** The state of a run's page that is stored in the URL, such as the selection, the open tab and the filters. */

@@ -8,7 +8,13 @@ from typing import Any
 import pytest
 from flask.testing import FlaskClient
 
-from ringscope.checking.history.measures import COMPARED, messages, staleness
+from ringscope.checking.history.measures import (
+    COMPARED,
+    availability,
+    messages,
+    recovery,
+    staleness,
+)
 from ringscope.notebook.sweep import sweep_rows
 from ringscope.server.jobs.experiments import ExperimentProgress
 from ringscope.server.jobs.worker_pool import WorkerPool
@@ -34,7 +40,7 @@ def test_experiment_returns_the_same_rows_as_a_sweep_seed_by_seed(
     vary = {"FANOUT": ["1", "2"], "T_FAIL": ["3", "8"]}
     runs = [run for line in lines(shared_client, vary) for run in line["runs"]]
     values = {name.lower(): some for name, some in vary.items()}
-    _, rows = sweep_rows(CRASH, (*COMPARED, staleness), [1, 2], values)
+    _, rows = sweep_rows(CRASH, (*COMPARED, staleness, availability, recovery), [1, 2], values)
     found = [[*map(run["values"].get, vary), run["seed"], *run["numbers"].values()] for run in runs]
     assert found == sorted(rows, key=lambda row: row[2])
 
@@ -117,3 +123,11 @@ def test_experiment_refuses_a_missing_or_wrong_value_for_a_name(
     answer = shared_client.post("/api/experiments", json=body)
     assert answer.status_code == 422
     assert message in answer.json["detail"]
+
+
+def test_experiment_measures_the_availability_from_a_tick_on(shared_client: FlaskClient) -> None:
+    body = {"text": f"{CRASH}AT 40 DROP 1\nAT 45 READ tea\n", "vary": {}, "seeds": 1}
+    for since, share in (0, 0.5), (21, 0):
+        answer = shared_client.post("/api/experiments", json=body | {"since": since})
+        [run] = [run for line in answer.text.splitlines() for run in json.loads(line)["runs"]]
+        assert run["numbers"]["availability"] == share

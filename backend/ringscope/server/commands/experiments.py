@@ -42,6 +42,7 @@ def run_experiment(
     node: NodeName = None,
     membership: Membership = None,
     numbers: Numbers = None,
+    since: Annotated[int, Meta(ge=0, description="measure the availability from this tick on")] = 0,
 ) -> Annotated[Iterator[bytes], ExperimentProgress]:
     """Run a scenario with every combination of the values in `vary`, and with every seed.
 
@@ -70,7 +71,7 @@ def run_experiment(
     if first_numbers:
         code = (first.node or BUILT_IN) if node else None
         named = NamedText(unfilled.text, code, run.membership, names, numbers)
-    task = measure_experiment(conf.text, conf.name, vary, seeds, limits, named)
+    task = measure_experiment(conf.text, conf.name, vary, seeds, limits, named, since)
     wanted = server.caller.is_connected
     is_guest = not server.caller.trusted
     with closing(server.workers.results(task, wanted=wanted, for_guest=is_guest)) as reports:

@@ -5,8 +5,8 @@ from typing import Any
 
 import msgspec
 
-from ringscope.analysis.runs.sweep import combinations, measure_run, note_varied
-from ringscope.checking.history.measures import COMPARED, hops, staleness
+from ringscope.analysis.runs.sweep import MeasureClass, combinations, measure_run, note_varied
+from ringscope.checking.history.measures import COMPARED, availability, hops, recovery, staleness
 from ringscope.peers.python.loading.files import find_node
 from ringscope.server.jobs.task import TaskContext, task
 from ringscope.server.limits import ServerLimits
@@ -19,7 +19,6 @@ from ringscope.simulation.scenario.framework_limits import check_scenario
 from ringscope.support.intake.decoding import NotedText
 from ringscope.support.testcases import BUILT_IN
 
-_MEASURES = (*COMPARED, staleness)
 #: Settings that cannot be varied. The seed is varied anyway, and `NODE` would select code to run.
 _FIXED_SETTINGS = ("SEED", "NODE")
 #: The minimum time between two progress reports, in seconds.
@@ -83,12 +82,14 @@ def measure_experiment(
     seeds: int,
     limits: ServerLimits,
     named: NamedText | None = None,
+    since: int = 0,
 ) -> Iterator[ExperimentProgress]:
     """Measure every combination of the values in `vary` with seeds 1 to `seeds`.
 
     All combinations are validated first. They are then run seed by seed, so that all curves of a
     plot fill in evenly. The results are yielded in batches. If the scenario has names, `named` is
-    their source, and `text` is the result of filling them with the first values.
+    their source, and `text` is the result of filling them with the first values. The availability
+    counts the operations from the tick `since` on.
     """
     scenario = parse_scenario(text, name)
     settings = _list_settings(scenario, vary, named)
@@ -111,9 +112,11 @@ def measure_experiment(
     )
     if sentences := NotedText(text, tuple(dict.fromkeys(notes))).sentences(name):
         yield ExperimentProgress([], notes=sentences)
+    measures: list[MeasureClass] = [*COMPARED, staleness, availability(since=since), recovery]
     # Counting hops requires tracing every message. That is only worth the cost for a node that
     # defines its own ring layout.
-    measures = (*_MEASURES, hops) if getattr(scenario.code, "layout", None) else _MEASURES
+    if getattr(scenario.code, "layout", None):
+        measures.append(hops)
     runs = list[MeasuredRun]()
     reported = context.now()
     for seed in range(1, seeds + 1):
