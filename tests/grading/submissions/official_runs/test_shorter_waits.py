@@ -120,3 +120,13 @@ def test_failure_of_the_optimised_build_is_repeated_officially(invoke: Invoke, m
     result = invoke(*GRADE, "--json")
     assert "fails in 1 of 10 runs (for example with seed 9)" in result.stderr
     assert (result.exit_code, runs["build"]) == (1, 2)
+
+
+@pytest.mark.usefixtures("optimised")
+def test_rare_overrun_of_a_buffer_is_left_to_the_official_build(invoke: Invoke, mp1, runs) -> None:
+    # Optimisation could remove this copy, together with the harm that it does.
+    overruns = "char small[4]; memcpy(small, member, 400 + par->FANOUT);"
+    edited(mp1, "MP1Node.cpp", GOSSIP, f"if ({HAS_SEED_9}) {{ {overruns} }}\n{GOSSIP}")
+    result = invoke(*GRADE, "--json")
+    assert (result.exit_code, runs["optimised"] > 1) == (1, True)
+    assert "in 1 of 10 runs (for example with seed 9)" in result.stderr

@@ -65,11 +65,17 @@ _OPTIONS = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None)
 #: The folders of the build that the course would make, and of a faster one.
 OFFICIAL_BUILD = "build"
 OPTIMISED_BUILD = "optimised"
+#: Flags that end a run at the overrun of a buffer, which optimisation could make harmless.
+#: The compiler's wrapper script exempts the course's `Log.cpp`, which has an overrun of its own.
+_GUARDING = (
+    "-fstack-protector-strong -U_FORTIFY_SOURCE "
+    '$(case "$*" in (*" Log.cpp"*) ;; (*) echo -D_FORTIFY_SOURCE=1 ;; esac)'
+)
 #: These flags make g++ optimise, but keep the usual effect of the most common undefined behaviour.
 #: The sanitizer adds no checks. It lets a function end without `return`, as in the template.
 _OPTIMISING = (
     "-O1 -fwrapv -fno-delete-null-pointer-checks -fno-aggressive-loop-optimizations "
-    "-fno-lifetime-dse -U_FORTIFY_SOURCE -fsanitize=unreachable -fsanitize-undefined-trap-on-error"
+    f"-fno-lifetime-dse -fsanitize=unreachable -fsanitize-undefined-trap-on-error {_GUARDING}"
 )
 #: The course's network clears 29 MB of counters. With huge pages, this causes few page faults,
 #: which saves a quarter of a typical run of MP1. Other C libraries ignore the variable.
