@@ -135,7 +135,7 @@ def test_an_object_in_the_query_is_described_as_json() -> None:
         for parameter in parameters
         if "application/json" in parameter.get("content", ())
     ]
-    assert as_json == ["vary"]
+    assert as_json == ["vary", "numbers"]
 
 
 @pytest.mark.slow

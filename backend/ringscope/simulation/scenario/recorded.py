@@ -16,7 +16,13 @@ from ringscope.simulation.scenario.scenario import Scenario, find_errors, parse_
 from ringscope.simulation.scenario.stored_text import as_stored
 from ringscope.support.intake.decoding import read_lines
 from ringscope.support.intake.files import DiskFile, head_of
-from ringscope.support.intake.recognition import KIND_BYTES, KIND_NAMES, clean_name, kind_of
+from ringscope.support.intake.recognition import (
+    KIND_BYTES,
+    KIND_NAMES,
+    FileKind,
+    clean_name,
+    kind_of,
+)
 from ringscope.support.testcases import is_node_file
 
 if TYPE_CHECKING:
@@ -73,7 +79,7 @@ class RunText(NamedTuple):
     name: str
     text: str
     source: str
-    kind: str | None = None
+    kind: FileKind | None = None
 
 
 def load_run(
