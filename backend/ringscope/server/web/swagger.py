@@ -17,6 +17,7 @@ _OPTIONS = {
     "app_name": "Ringscope REST API",
     "layout": "BaseLayout",  # The default layout adds a bar for loading other documents.
     "defaultModelsExpandDepth": 0,
+    "defaultModelExpandDepth": 2,  # This shows the type of each field without a click.
     "showExtensions": True,
     "showCommonExtensions": True,
     "validatorUrl": None,  # By default, the page would contact a public service.
@@ -99,8 +100,12 @@ def adapt_for_swagger(document: dict[str, Any]) -> dict[str, Any]:
     - The body of an upload holds only the files or the scenario. All options are in the query,
       where Swagger UI sends only the fields that have a value.
     - Examples make the requests work as they stand.
+    - The version is OpenAPI 3.0. For 3.1, Swagger UI converts the whole document again whenever a
+      user opens a request, which takes seconds.
     """
     document = deepcopy(document)
+    document["openapi"] = "3.0.3"
+    _describe_tuples_as_lists(document)
     document["tags"] = [{"name": group.name, "description": group.description} for group in GROUPS]
     for route in list_routes():
         operation = document["paths"][get_path(route)][route.method.lower()]
@@ -110,6 +115,17 @@ def adapt_for_swagger(document: dict[str, Any]) -> dict[str, Any]:
         if example := _BODY_EXAMPLES.get(get_request(route)):
             operation["requestBody"]["content"][_JSON]["example"] = example
     return document
+
+
+def _describe_tuples_as_lists(part: object) -> None:
+    """Replace each `prefixItems` below `part`, because OpenAPI 3.0 lacks that keyword."""
+    if isinstance(part, dict):
+        if "prefixItems" in part:
+            part["items"] = {"anyOf": part.pop("prefixItems")}
+        part = list(part.values())
+    if isinstance(part, list):
+        for child in part:
+            _describe_tuples_as_lists(child)
 
 
 def _adapt_upload(operation: dict[str, Any], route: Route, upload: Upload) -> None:
@@ -122,6 +138,8 @@ def _adapt_upload(operation: dict[str, Any], route: Route, upload: Upload) -> No
             # A parameter whose value is JSON has its example in its `content`.
             described = option["content"][_JSON] if "content" in option else option
             described["example"] = examples[option["name"]]
+        elif "content" in option:  # Swagger UI would invent entries, and send them.
+            option["content"][_JSON]["example"] = {}
     operation["parameters"] = options
 
     # Swagger UI selects the first media type.
