@@ -100,7 +100,7 @@ def trim(capacity: int = MAX_CACHE) -> None:
 @cache
 def _installation() -> str:
     """Return a value that changes whenever any source file of Ringscope is modified."""
-    times = []
+    times: list[tuple[str, int]] = []
     for folder, subfolders, names in os.walk(Path(__file__).parents[2]):
         subfolders[:] = [name for name in subfolders if name not in _GENERATED_FOLDERS]
         paths = (os.path.join(folder, name) for name in names if name.endswith(_SOURCE_SUFFIXES))
