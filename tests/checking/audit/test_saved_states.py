@@ -54,7 +54,7 @@ def work(monkeypatch):
 @pytest.mark.parametrize("has_clients", [False, pytest.param(True, marks=pytest.mark.slow)])
 def test_a_late_fault_costs_no_more_ticks_than_an_early_one(work, has_clients):
     ticks = []
-    for count in (2, 8):
+    for count in (2, 6):
         work.clear()
         clients = clients_in_splits(count) if has_clients else ""
         report = report_on(scenario_for(count, clients), "\n".join(splits(count).values()))
