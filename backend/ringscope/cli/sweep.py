@@ -114,7 +114,7 @@ def sweep(
     if since is not None:
         if "availability" not in chosen:
             raise BadInput("--since applies only to availability; add --measure availability")
-        chosen["availability"] = known.availability(since=since)
+        chosen["availability"] = partial(known.availability, since=since)
     if out.name != "-":
         check_output(out.name, "csv")
     lists = list(map(_parse_vary, varied))

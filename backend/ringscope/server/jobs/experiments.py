@@ -1,6 +1,7 @@
 """Run an experiment: measure a scenario over many settings and seeds, and stream the results."""
 
 from collections.abc import Iterable, Iterator, Mapping, Sequence
+from functools import partial
 from typing import Any
 
 import msgspec
@@ -112,7 +113,8 @@ def measure_experiment(
     )
     if sentences := NotedText(text, tuple(dict.fromkeys(notes))).sentences(name):
         yield ExperimentProgress([], notes=sentences)
-    measures: list[MeasureClass] = [*COMPARED, staleness, availability(since=since), recovery]
+    later_availability = partial(availability, since=since)
+    measures: list[MeasureClass] = [*COMPARED, staleness, later_availability, recovery]
     # Counting hops requires tracing every message. That is only worth the cost for a node that
     # defines its own ring layout.
     if getattr(scenario.code, "layout", None):
