@@ -164,6 +164,7 @@ export const info = (over: Partial<RunInfo> = {}): RunInfo => ({
   actions: [],
   injected: [],
   tested_key: null,
+  loads: [],
   faults: [],
   created: "2026-01-01T00:00:00Z",
   error: null,

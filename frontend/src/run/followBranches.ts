@@ -12,7 +12,7 @@ export function followBranches(run: Run): void {
     if (focus.story != null) return router.replace(runRoute(branch.id, focus));
     router.go({ ...run.routeIn(branch.id, null), story: null, ...focus });
     // No toast is needed if the branch has suggestions, an action or a switched load, because the page shows them.
-    if (branch.loads?.flat().includes(branch.forked_at!)) return;
+    if (branch.loads.flat().includes(branch.forked_at!)) return;
     if (focus.suggestions || branch.injected.some(({ tick }) => tick === branch.forked_at)) return;
     showToast(branchName(branch), `New branch at tick ${branch.forked_at}`, "good", {
       name: `Back to ${run.info ? branchName(run.info) : "the run"}`,

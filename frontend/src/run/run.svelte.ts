@@ -310,7 +310,8 @@ export class Run extends PlayedRun {
       if (start !== "waits") {
         const { model, snapshot, grade } = this;
         const info = await resumeRun(branch.id);
-        const awaited = start === "playsOut" ? (info.injected.findLast(({ tick }) => tick === info.forked_at) ?? null) : null;
+        const awaited =
+          start === "playsOut" ? (info.injected.findLast(({ tick }) => tick === info.forked_at) ?? null) : null;
         leaveBranchStart({ model: modelOfBranch(model, info, snapshot, grade), awaited });
       }
       void this.playback.handle({ type: "left" });

@@ -10,7 +10,8 @@
 
   let { run }: { run: Run } = $props();
 
-  const SYNTAX_HELP = "Add “via 3” to choose the peer, or “every 5” to repeat. Put quotes around text that contains spaces";
+  const SYNTAX_HELP =
+    "Add “via 3” to choose the peer, or “every 5” to repeat. Put quotes around text that contains spaces";
 
   let field = $state<HTMLInputElement>();
   let text = $state("");
