@@ -200,7 +200,7 @@ These limits apply both on a server and on the command line.
 | what | at most |
 |---|---|
 | size | {peers:,} peers, {ticks:,} ticks, {keys:,} keys |
-| timeline | {timeline:,} lines, which may refer to peers {named:,} times in total |
+| timeline | {timeline:,} lines or actions, which may refer to peers {named:,} times in total |
 | gossip | {gossip:,} member list entries per tick (peers² × `FANOUT`) |
 | actions that you add during the run | {actions:,} |
 | one `step` command | {step:,} ticks |

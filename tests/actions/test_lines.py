@@ -312,7 +312,8 @@ def test_every_action_line_in_the_manual_parses() -> None:
     manual = re.sub("## Spellings.*?\n## ", "", manual, flags=re.DOTALL)  # these are not plain
     manual = re.sub("</?code>", "`", manual).replace("&#124;", "|")
     verbs = "|".join({verb.split()[0] for verb in VERBS})
-    lines = re.findall(rf"`(?:AT 1\d\d )?((?:{verbs}) [^`:]+)`", manual)
+    lines = re.findall(rf"`(?:AT 1\d\d )?((?:{verbs}) [^`:$]+)`", manual)
     assert len(lines) > 30
+    lines.remove("FAIL RANDOM 3")  # It stands for several actions; see `test_series.py`.
     for line in lines:
         assert str(parse_action(line, 100, peers=10)) == f"AT 100 {line}"

@@ -14,5 +14,6 @@ def test_growth_of_injection_is_relative_to_the_number_of_actions(bench, monkeyp
     monkeypatch.setattr(injection, "_MANY_ACTIONS", 8)
     bench.clock = count().__next__
     injection.injection(bench)
-    # On this clock, both runs take equally long.
-    assert by_name(bench)["injection.growth"].median == 2 / 8
+    # On this clock, each request takes a second.
+    figures = by_name(bench)
+    assert (figures["injection.8"].median, figures["injection.growth"].median) == (8, 1)

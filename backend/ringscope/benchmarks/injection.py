@@ -1,9 +1,11 @@
 """Measure whether the time for injected actions grows in proportion to their number."""
 
 from functools import partial
+from time import sleep
 
 from ringscope.benchmarks.browser import ask, serving, start_run
 from ringscope.benchmarks.measure import Bench, in_turns
+from ringscope.server.limits import ServerLimits
 
 _FEW_ACTIONS = 100
 #: This is the most that a server allows in one run.
@@ -29,9 +31,10 @@ def injection(bench: Bench) -> None:
 
 def _time_actions(bench: Bench, address: str, count: int) -> float:
     run = start_run(address, 10, 700, tick=50, paused=True)
-
-    def post_all() -> None:
-        for number in range(count):
-            ask(f"{address}/api/runs/{run}/actions", {"line": f"CREATE k{number} v"})
-
-    return bench.time(post_all)
+    seconds = 0.0
+    for number in range(count):
+        # The server delays a client that is faster than this, which would hide any growth.
+        sleep(1 / ServerLimits().rate)
+        body = {"line": f"CREATE k{number} v"}
+        seconds += bench.time(partial(ask, f"{address}/api/runs/{run}/actions", body))
+    return seconds

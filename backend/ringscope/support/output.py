@@ -32,7 +32,8 @@ _OUTPUT_PATTERNS: dict[str, bytes] = {
     "csv": (
         rb"\A(id,tick,layer,kind|transaction,kind,key,value|tick,sent,received,lost"
         rb"|path,kind,total,max|student,id,late,total,max|(\w+,)*seed,"
-        rb"(most|hops|suspected|false_suspicions|messages|success|reads|membership_bytes)),"
+        rb"(most|hops|suspected|false_suspicions|messages|success|reads|membership_bytes"
+        rb"|availability|recovery)),"
     ),
     "excel": rb"\A\xef\xbb\xbf(path,kind,total,max|student,id,late,total,max),",
     "github": rb"::notice title=Autograding report::.*\n\Z",

@@ -187,7 +187,8 @@ def test_the_first_error_of_a_node_fails_a_course_test(limits, defect):
 @pytest.mark.parametrize("text", [CREATE, SINGLE.replace("NNB: 3", "NNB: 65")])
 def test_code_that_does_not_repeat_gets_no_points(text, monkeypatch):
     monkeypatch.setattr("ringscope.checking.course.official.complaint_after", lambda _: "COMPLAINT")
-    results = RunChecker(RunInputs("test", text, 1)).results()
+    node = "store" if "CRUD_TEST" in text else "gossip"
+    results = RunChecker(RunInputs("test", f"{text}NODE: {node}\n", 1)).results()
     assert {(r.check.points, r.check.passed, r.decided_at, r.seen) for r in results} == {
         (0, False, 0, "COMPLAINT")
     }

@@ -21,7 +21,7 @@ def words(kind: str) -> list[ConfWord]:
 
 def test_conf_words_lists_every_setting_and_verb_once() -> None:
     assert {word.word for word in words("key")} == set(SETTINGS)
-    assert {word.word for word in words("verb")} == {verb.split()[0] for verb in VERBS}
+    assert {word.word for word in words("verb")} == {verb.split()[0] for verb in [*VERBS, "LOAD"]}
     assert len({word.word for word in WORDS}) == len(WORDS)
 
 
@@ -39,7 +39,7 @@ def test_the_example_of_a_keyword_contains_the_keyword_and_parses(word: ConfWord
     node = "NODE: raft\n" if word.word in ("SENDING", "BEFORE", "REPLY") else ""
     text = f"MAX_NNB: 10\nSINGLE_FAILURE: 1\n{node}{line}\n"
     scenario = parse_scenario(text, "one")
-    assert len(scenario.timeline or scenario.expectations) == 1
+    assert len(scenario.series or scenario.timeline or scenario.expectations) == 1
 
 
 @pytest.mark.parametrize("word", words("answer") + words("condition"), ids=lambda word: word.word)
