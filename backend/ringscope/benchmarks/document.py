@@ -27,7 +27,7 @@ _BLOCK = re.compile(r"(<!-- (figures|machine|versus) -->\n).*?<!-- end -->", re.
 #: The benchmarks that the table and the plots need.
 NEEDED = (
     "scenario", "store", "campaign", "membership", "operations", "grading", "search", "nodes",
-    "viewers", "lecture", "abuse", "rewind", "page", "waits",
+    "viewers", "lecture", "abuse", "rewind", "page", "waits", "results", "injection", "solutions",
 )  # fmt: skip
 
 
@@ -64,6 +64,7 @@ HEADLINES = {
         "", "campaign", "reference.campaign", "ratio.campaign"
     ),
     "`run read`": Headline(command="wait.run"),
+    "`grade read`": Headline(command="wait.grade.read"),
     "`grade`": Headline("grade.seed", "wait.grade"),
     "`grade gossip`, a node in Python": Headline(command="wait.grade.node"),
     "`why --failed`, 32 operations": Headline(command="wait.why"),
@@ -73,6 +74,18 @@ HEADLINES = {
     "`export` of 1,000 operations as HTML": Headline(command="wait.export.busy"),
     "`sweep` of 40 runs": Headline(command="wait.sweep"),
     "ten jumps in a run of 1,000 operations": Headline(command="wait.jumps"),
+    **{
+        f"`grade {name}/` after an edit, relative to the course's script": Headline(
+            command=f"solution.{name}.edited.share"
+        )
+        for name in ("mp1", "mp2")
+    },
+    "`grade mp2/` once more, relative to that grading": Headline(
+        command="solution.mp2.unchanged.share"
+    ),
+    "result per tick after 40 splits, relative to 10": Headline("result.splits.growth"),
+    "the same with busy clients": Headline("result.load.growth"),
+    "one of 1,000 injected actions, relative to one of 100": Headline("injection.growth"),
     "run of 1,000 peers": Headline("scenario.1000.default"),
     "tick of 1,000 peers": Headline("membership.1000.default"),
     "tick of 10,000 peers": Headline("membership.10000.default"),
