@@ -6,7 +6,8 @@ import pytest
 from tests.analysis.why.answer_checker import root_lines
 from tests.checking.history.runs import STALE_READ, run_of
 
-from ringscope.analysis.why.operation import WhyOperation
+from ringscope.analysis.why.operation import WhyOperation, explain_each
+from ringscope.analysis.why.store.key_messages import KeyMessages
 from ringscope.analysis.why.violation import WhyProperty
 
 
@@ -92,3 +93,20 @@ def test_wrong_answer_is_explained_by_a_lone_peer_that_continued_with_a_new_peer
 
 def test_explanation_does_not_report_a_listed_copy_holder_as_abandoned() -> None:
     assert "continued without" not in repr(WhyOperation(3).answer(run_of(STALE_READ)))
+
+
+@pytest.mark.slow
+def test_wrong_answers_share_one_rerun_and_are_explained_as_if_alone(monkeypatch) -> None:
+    text = (
+        "MAX_NNB: 6\nTICKS: 150\nAT 20 LOAD KEYS 8\nAT 40 PARTITION 1-3 | 4-6\n"
+        "AT 45 SLOW 2 EVERY 4\n"
+    )
+    transactions = range(60, 115)
+    reruns = []
+    trace = KeyMessages._trace
+    monkeypatch.setattr(KeyMessages, "_trace", lambda *call: reruns.append(trace(*call)))
+    together = list(explain_each(run_of(text), transactions))
+    wrong = [explanation for explanation in together if "wrong" in explanation.question]
+    assert (len(wrong) > 3, len(reruns)) == (True, 1)
+    for explanation in wrong[:4]:
+        assert explanation.steps == WhyOperation(explanation.transaction).answer(run_of(text)).steps

@@ -4,6 +4,8 @@
 rounds of one operation and the copies of its key.
 """
 
+__lazy_modules__ = ["ringscope.analysis.why.store.key_messages"]
+
 from bisect import bisect_right
 from collections import defaultdict
 from collections.abc import Iterable, Iterator, Mapping, Sequence
@@ -16,6 +18,7 @@ from ringscope.actions.operations import OPERATIONS
 from ringscope.analysis.why.alternatives import Alternatives, CallTracker
 from ringscope.analysis.why.causes import CauseTracker, endings
 from ringscope.analysis.why.nodes import has_handlers
+from ringscope.analysis.why.store.key_messages import KeyMessages
 from ringscope.analysis.why.store.rounds import Round, RoundTracker
 from ringscope.checking.properties import properties_of
 from ringscope.checking.properties.store import Consistency
@@ -91,6 +94,11 @@ class TracedRun:
         wrong = self.calls.checked_answers(started.key).wrong.get(started.transaction)
         others = wrong.others if wrong else ()
         return [self.operations[other.transaction] for other in others if not other.observes]
+
+    @cached_property
+    def key_messages(self) -> KeyMessages:
+        """The built-in store's messages about the keys of wrong answers."""
+        return KeyMessages(self.rerun, self.alternatives)
 
     @cached_property
     def late_answers(self) -> dict[int, OperationAnsweredLate]:

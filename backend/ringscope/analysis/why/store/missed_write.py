@@ -22,11 +22,11 @@ from ringscope.analysis.why.facts.store import (
     WriteMissed,
     WriteStored,
 )
-from ringscope.analysis.why.missing_messages import naming_key
+from ringscope.analysis.why.store.key_messages import Window
 from ringscope.analysis.why.store.repairs import find_repair
-from ringscope.analysis.why.traced_operation import TracedOperation
+from ringscope.analysis.why.traced_operation import TracedOperation, TracedRun
 from ringscope.checking.history.incidents import ABSENCES, STARTS, Incident
-from ringscope.checking.history.message_tracker import MessageTracker, TracedMessage
+from ringscope.checking.history.message_tracker import TracedMessage
 from ringscope.checking.properties.single_copy import Call
 from ringscope.checking.properties.wrong_answers import WrongAnswer
 from ringscope.events import CopyStored
@@ -36,7 +36,6 @@ from ringscope.peers.store.messages import (
     HandOverReply,
     LeaveTransfer,
     Relay,
-    StoreMessage,
     Transfer,
     Version,
     WriteRequest,
@@ -58,13 +57,33 @@ def find_missed_write(traced: TracedOperation, wrong: WrongAnswer) -> "MissedWri
 
     The answer contradicts the operations in `wrong.others`. One of them made or saw this write.
     """
+    write = _find_write(traced, wrong)
+    return MissedWrite(traced, write) if write else None
+
+
+def _find_write(traced: TracedOperation, wrong: WrongAnswer) -> CopyStored | None:
     for other in reversed(wrong.others):
         writes = [
             event for event in traced.stored if event.cause == "write" and _shows(other, event)
         ]
         if writes:
-            return MissedWrite(traced, max(writes, key=lambda event: event.version))
+            return max(writes, key=lambda event: event.version)
     return None
+
+
+def _window_of(traced: TracedOperation, write: CopyStored) -> Window:
+    """Return the ticks from the start of the missed `write` to the end of the operation."""
+    writer = traced.run.operations[write.version[TRANSACTION]]
+    return Window(writer.tick, traced.last_tick, writer.key)
+
+
+def _list_windows(run: TracedRun) -> Iterator[Window]:
+    """Yield the window of each traced operation that has missed a write."""
+    for traced in run.traced:
+        started = traced.started
+        wrong = run.calls.checked_answers(started.key).wrong.get(started.transaction)
+        if wrong and (write := _find_write(traced, wrong)):
+            yield _window_of(traced, write)
 
 
 def _shows(call: Call, write: CopyStored) -> bool:
@@ -93,7 +112,10 @@ class MissedWrite:
         self._causes = traced.incidents
         self._copy = Copy(write.version, write.value)
         self._writer = traced.run.operations[write.version[TRANSACTION]]
-        self._messages = list(self._messages_about_key())
+        key_messages = traced.run.key_messages
+        if not key_messages.expected:
+            key_messages.expected = set(_list_windows(traced.run))
+        self._messages = key_messages.list_messages(_window_of(traced, write))
         # Cached, because each lookup costs a rerun.
         self._repairs: dict[Version, CopyRepaired | None] = {}
         self._links = list(self._chain())
@@ -147,17 +169,6 @@ class MissedWrite:
             is_holder = self._is_write(event) and event.cause == "write" and event.tick <= tick
             if is_holder and event.peer not in replies:
                 yield from self._follow(event.peer, None, tick)
-
-    def _messages_about_key(self) -> Iterator[tuple[TracedMessage, StoreMessage]]:
-        """Rerun from the write's start, and yield each message about the key with its content."""
-        run = self._traced.run
-        tracker = MessageTracker(naming_key(self._writer.key))
-        ticks = range(self._writer.tick, self._traced.last_tick)
-        run.alternatives.require_work_left()
-        for tick in run.rerun.ticks(ticks.stop, traced=ticks, since=ticks.start):
-            run.alternatives.count_work(tick)
-            for message in tracker.on_tick(tick).sent:
-                yield message, tick.cluster.network.store_sent[message.original][2]
 
     def _is_write(self, event: CopyStored) -> bool:
         return event.version == self._copy.version
