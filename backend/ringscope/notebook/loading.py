@@ -70,6 +70,8 @@ def load_with_notes(
     except ScenarioError as error:
         if isinstance(error, UnfilledError):
             keywords = ", ".join(f"{unfilled}=…" for unfilled in error.names)
+            if settings:  # One of them may be a misspelled name.
+                error.add_advice(f"These keywords fill no name: {', '.join(settings)}.")
             error.add_advice(
                 f"Pass numbers as in rs.load(scenario, {keywords}). rs.run and rs.serve take the "
                 "same keywords, and rs.sweep also takes lists."

@@ -23,7 +23,10 @@
 
   let asTables = $state(false);
   const { runs, design, isRunning, error, axes } = $derived(experiment);
-  const measures = $derived(runs.length ? [...new Set([...(question?.measures ?? []), ...experiment.measures])] : []);
+  /** What clients notice comes first. These two measures have no value in a run without operations. */
+  const MAIN_MEASURES = ["availability", "recovery"];
+  const leading = $derived(question?.measures ?? MAIN_MEASURES.filter((name) => experiment.measures.includes(name)));
+  const measures = $derived(runs.length ? [...new Set([...leading, ...experiment.measures])] : []);
   const first = $derived(design.factors[0]!);
   /** The setting that decides the colours in the scatter plot. It is the last one that has few enough values. */
   const colorFactor = $derived(design.factors.findLast(({ values }) => values.length <= MAX_CURVES));

@@ -244,3 +244,10 @@ def test_random_clicks_give_a_test_that_holds_for_other_seeds_and_for_cpp(seed: 
     test = write_test(*click_at_random(scenario_on(stores[seed % 3], text), seed))
     assert "trial run" not in comments_of(test)
     assert [grade(test, store, seed + 1000) for store in stores] == ["passed"] * 3, test
+
+
+def test_loss_of_zero_is_no_fault() -> None:
+    test = save(CREATE, "AT 110 DROP 0 UNTIL 120", "AT 150 READ tea")
+    assert [line.split(maxsplit=2)[2] for line in actions_of(test)] == [
+        "CREATE tea black EXPECT success", "READ tea EXPECT value black",
+    ]  # fmt: skip

@@ -131,3 +131,11 @@ def test_experiment_measures_the_availability_from_a_tick_on(shared_client: Flas
         answer = shared_client.post("/api/experiments", json=body | {"since": since})
         [run] = [run for line in answer.text.splitlines() for run in json.loads(line)["runs"]]
         assert run["numbers"]["availability"] == share
+
+
+@pytest.mark.slow
+def test_values_to_vary_may_be_json_numbers(shared_client: FlaskClient) -> None:
+    as_texts = lines(shared_client, {"FANOUT": ["1", "2"]}, seeds=1)
+    as_numbers = lines(shared_client, {"FANOUT": [1, 2]}, seeds=1)
+    runs = [[run for line in answer for run in line["runs"]] for answer in (as_texts, as_numbers)]
+    assert (len(runs[0]), runs[0]) == (2, runs[1])

@@ -40,7 +40,7 @@ MEANT = {
     r".* empty (membership|conf|columns?|faults) in": "the caller's work is still what is checked",
     r"POST /api/(runs|preview|experiments) empty node in": "these routes give no pass",
     r"POST \S+ empty (?!(node|file|log|text|scenarios?) )\w+ in a form": "a file is beside it",
-    r".* empty (label|title|run_id) in": "it means none",
+    r".* empty (label|title|run_id|numbers) in": "it means none",
     r"POST /api/hunts empty (promise|allow) in": "the list adds nothing to the search",
     r"POST /api/experiments empty vary in JSON": "the scenario is measured as it is",
     r".*/branches empty line in JSON as ''": "the branch has no further action",

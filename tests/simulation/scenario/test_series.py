@@ -59,7 +59,8 @@ def test_options_of_a_repetition_may_come_in_any_order(typed):
 @pytest.mark.parametrize(
     "line",
     ["AT 30 CREATE every 2", "AT 30 CREATE load EVERY", "AT 30 SLOW 2 EVERY 3 UNTIL 50",
-     "AT 30 UPDATE random until VIA 2", "AT 30 CHURN EVERY 25", "AT 30 FAIL RANDOM"],
+     "AT 30 UPDATE random until VIA 2", "AT 30 CHURN EVERY 25", "AT 30 FAIL RANDOM",
+     "AT 30 CREATE every EXPECT"],
 )  # fmt: skip
 def test_words_of_a_series_keep_their_meaning_in_other_lines(line):
     assert lines_of(line) == [line]
@@ -155,6 +156,9 @@ def test_any_peer_may_restart_after_random_crashes_but_not_after_none():
         ("AT 30 READ tea EVERY 2 UNTIL 30", "later than its first tick"),
         ("AT 30 READ tea EVERY 2 UNTIL 121", "at most 120"),
         ("AT 30 READ tea EVERY 2 EVERY 3", "extra text, starting at 'EVERY'"),
+        ("AT 30 READ tea UNTIL 50", "needs EVERY"),
+        ("AT 30 UPDATE tea EVERY 5 UNTIL 50", "UPDATE needs a value"),
+        ("AT 30 LAOD", "did you mean LOAD?"),
         ("AT 110 READ tea EVERY 2", "close to the end of the run"),
         ("AT 120 LOAD", "tick 120 is not in this run"),
         ("AT 30 LOAD many", "operations per tick"),

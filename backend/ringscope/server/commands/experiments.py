@@ -26,7 +26,9 @@ from ringscope.server.problems import ProblemError, invalid
 from ringscope.server.services import Services
 from ringscope.support.testcases import BUILT_IN
 
-SettingValues = Annotated[Sequence[Annotated[str, Meta(max_length=40)]], Meta(min_length=1)]
+SettingValues = Annotated[
+    Sequence[Annotated[str, Meta(max_length=40)] | int | float], Meta(min_length=1)
+]
 
 
 @rest("POST /api/experiments", media="application/jsonl", upload=ONE_CONF, open_to="guests")
@@ -57,13 +59,14 @@ def run_experiment(
             "too-large",
         )
     numbers = numbers or {}
+    words = {key: list(map(str, values)) for key, values in vary.items()}
     unfilled = choose_scenario(server, scenario, text, name, must_be_current=False)
     server.library.check_size(unfilled.text, unfilled.name)
     run = choose_peers(server, unfilled, node, membership)
     names = server.library.list_names(run, vary)
     if twice := numbers.keys() & names:
         raise invalid(f"both `vary` and `numbers` have {min(twice)}; remove one of them")
-    first_numbers = {key: vary[key][0] for key in names} | dict(numbers)
+    first_numbers = {key: words[key][0] for key in names} | dict(numbers)
     conf = choose_scenario(server, scenario, text, name, node, membership, numbers=first_numbers)
     first = server.library.check(conf.text, conf.name)
     check_code(first, server.caller.trusted)
@@ -71,7 +74,7 @@ def run_experiment(
     if first_numbers:
         code = (first.node or BUILT_IN) if node else None
         named = NamedText(unfilled.text, code, run.membership, names, numbers)
-    task = measure_experiment(conf.text, conf.name, vary, seeds, limits, named, since)
+    task = measure_experiment(conf.text, conf.name, words, seeds, limits, named, since)
     wanted = server.caller.is_connected
     is_guest = not server.caller.trusted
     with closing(server.workers.results(task, wanted=wanted, for_guest=is_guest)) as reports:

@@ -279,6 +279,9 @@ def _unknown_operation(word: str, workload: "DeclaredWorkload") -> ScenarioError
 
 
 def _unknown_verb(word: str) -> ScenarioError:
-    meant = suggest_verb(word)
-    advice = f"did you mean {meant}?" if meant else f"the verbs are {', '.join(_first_words())}"
+    if word.upper() == "LOAD":  # `scenario.series` parses it, and so it is not in `VERBS`.
+        return ScenarioError("LOAD stands for many actions, so it must be a line of the scenario")
+    verbs = [*_first_words(), "LOAD"]
+    meant = suggest(word, verbs, _SYNONYMS)
+    advice = f"did you mean {meant}?" if meant else f"the verbs are {', '.join(verbs)}"
     return ScenarioError(f"unknown verb {shown(word)}; {advice}")

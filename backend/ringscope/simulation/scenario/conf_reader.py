@@ -47,7 +47,9 @@ if TYPE_CHECKING:
 #: No action has this many arguments. The limit keeps a long line of the word EXPECT quick.
 _MAX_KEYWORD_TRIES = 20
 #: A line without these words is no series. Most scenarios then need not import that module.
-_SERIES_WORDS = lazy_pattern(r"(?i)\b(?:LOAD|RANDOM|EVERY)\b")
+_SERIES_WORDS = lazy_pattern(
+    r"(?i)\b(?:LOAD|RANDOM|EVERY)\b|^AT \d+ (?:CREATE|READ|UPDATE|DELETE) .* UNTIL "
+)
 
 type _Parse = Callable[[list[Token]], "Action | Series"]
 

@@ -20,7 +20,7 @@ from msgspec.structs import replace
 
 from ringscope.actions.action import Action
 from ringscope.actions.line_parser import LineParser, ScenarioError, Token
-from ringscope.actions.operations import ClientOperation, Create, Read, Update
+from ringscope.actions.operations import OPERATIONS, ClientOperation, Create, Read, Update
 from ringscope.actions.param_types import MAX_TICKS, PeerType, ProbabilityType, UntilType
 from ringscope.simulation.faults.peers import FailRandom
 from ringscope.simulation.faults.registry import check_tick, parse_tokens
@@ -158,17 +158,23 @@ def find_series(
         count = line.take_int(0, peers, "a number of peers")
         line.expect_end()
         return RandomCrashes(tick, count)
+    errors = []
     for index in islice(find_repeat_keywords(words), _MAX_OPERATION_WORDS):
         # A key or a value may also be one of these words, so a complete operation must come first.
         try:
             operation = parse_tokens(list(words[:index]), tick, peers, ticks, workload)
-        except ScenarioError:
+        except ScenarioError as error:
+            errors.append(error)
             continue
         if not isinstance(operation, ClientOperation):
             return None
         example = f"{clip(operation.text, _MAX_EXAMPLE_CHARACTERS)} EVERY 2 UNTIL {ticks}"
         line = parser(words[0].text.upper(), example, words[index:])
         return _parse_repetition(operation, line)
+    # No operation of the store has so many words, so a part such as the value is missing.
+    is_of_store = workload is None and words[0].text.lower() in OPERATIONS
+    if errors and is_of_store and len(words) > 3 and not words[3].is_keyword("VIA"):
+        raise errors[0]
     return None
 
 
@@ -225,7 +231,7 @@ def _parse_load(line: LineParser) -> Load:
 
 
 def _read_rate(line: LineParser) -> float:
-    expected = f"a number of operations per tick from 0 to {MAX_OPERATIONS}"
+    expected = f"KEYS, READS, UNTIL or a number of operations per tick from 0 to {MAX_OPERATIONS}"
     word = line.take_token(expected).text
     rate = line.read(word, expected, read_number)
     if not 0 <= rate <= MAX_OPERATIONS:

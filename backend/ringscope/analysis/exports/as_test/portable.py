@@ -12,7 +12,7 @@ from ringscope.analysis.exports.as_test.seen import SeenAction
 from ringscope.analysis.exports.as_test.steps import Step
 from ringscope.simulation.faults.fault import LastingFault
 from ringscope.simulation.faults.messages import MessageFault
-from ringscope.simulation.faults.network import Heal, HealOnly
+from ringscope.simulation.faults.network import Drop, Heal, HealOnly
 from ringscope.simulation.faults.peers import Forget, Resume
 from ringscope.simulation.faults.steps import StepCrash
 from ringscope.simulation.inputs import RunInputs
@@ -36,7 +36,7 @@ def choose_steps(inputs: RunInputs, seen_actions: Sequence[SeenAction]) -> list[
     for seen in seen_actions:
         step = Step(seen.action, seen, is_early=bool(seen.unnoticed))
         match seen.action:
-            case Heal() | HealOnly() | Resume():
+            case Heal() | HealOnly() | Resume() | Drop(probability=0):
                 continue
             case ClientOperation(key=key) if key not in keys:
                 continue

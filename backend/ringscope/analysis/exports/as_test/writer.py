@@ -82,9 +82,11 @@ def _check_steps(steps: list[Step], until: int) -> None:
     if not steps:
         raise NoTestError(f"the run has no operation and no fault before tick {until}; {_ADVICE}")
     if len(steps) > MAX_ACTIONS:
+        tick = steps[MAX_ACTIONS].action.tick
         raise NoTestError(
             f"the run has {len(steps)} actions, but a saved test can have at most {MAX_ACTIONS}; "
-            f"save only the ticks before {steps[MAX_ACTIONS].action.tick}"
+            f"save only the ticks before {tick}, with `export --to {tick}`, or in the dashboard "
+            "from a branch that you start a little earlier"
         )
 
 
