@@ -146,7 +146,8 @@ def test_document_and_against_options_select_their_benchmarks(
     asked, nothing = [], suite.run_suite((), TINY)
 
     def remember(names: object, scale: Scale, *more: object) -> BenchmarkResults:
-        asked.append((names, scale, more[-1]))
+        *_, other, _solutions = more
+        asked.append((names, scale, other))
         return nothing
 
     monkeypatch.setattr(suite, "run_suite", remember)
