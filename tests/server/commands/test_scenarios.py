@@ -32,6 +32,7 @@ def test_a_valid_scenario_has_the_run_id_of_its_run(client: FlaskClient) -> None
     assert checked == {
         "problems": [], "run_id": run["run_id"], "peers": 4, "ticks": 60, "seed": 9, "notes": [],
         "constants": [],
+        "names": [],
     }  # fmt: skip
 
 
