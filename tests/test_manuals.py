@@ -173,13 +173,12 @@ def test_the_readme_can_be_read_in_two_minutes() -> None:
 def test_figures_of_the_readme_agree_with_the_page_on_performance() -> None:
     figures = TEXTS[Path("README.md")].partition("## Figures")[2].partition("## ")[0]
     performance = TEXTS[Path("docs/performance.md")]
-    ranges = dict(re.findall(r"^\| (.+) \| \d+ \| (\S+ to \S+) \|$", performance, re.MULTILINE))
-    slowest, fastest = map(float, ranges["9,000 creates"].split(" to "))
-    assert re.findall(r"[\d.]+ to [\d.]+", figures) == [
-        ranges["run of 10 peers"],
-        ranges["run of 160 peers"],
-        f"{1 / fastest:.1f} to {1 / slowest:.1f}",
-    ]
+    medians = dict(re.findall(r"^\| ([^|]+) \| ([\d.]+) \(\S+\) \|$", performance, re.MULTILINE))
+    small, large, creates = (
+        float(medians[row]) for row in ("run of 10 peers", "run of 160 peers", "9,000 creates")
+    )
+    rounded = [float(f"{ratio:.1g}") for ratio in (small, large, 1 / creates)]
+    assert list(map(float, re.findall(r"about (\d+) times", figures))) == rounded
     [seconds] = re.findall(r"^\| `grade` \|.+?\| ([\d.]+) s", performance, re.MULTILINE)
     assert float(seconds) < 1
 

@@ -104,7 +104,7 @@ def test_a_name_hides_the_setting_with_its_keyword() -> None:
         ("SEED: $s", {"s": 1}, "line 2: SEED cannot be"),
         ("FANOUT: $f", {"f": 1, "fanout": 2}, r"sets FANOUT to \$f"),
         ("AT 50 FAIL $p", {"p": 1, "P": 2}, r"\$p has two values"),
-        ("AT 50 FAIL $p", {"q": 1}, r"line 2: the name \$p has no value\n.*p=…"),
+        ("AT 50 FAIL $p", {"q": 1}, r"line 2: the name \$p has no value\n.*no name: q.\n.*p=…"),
         ("AT 50 FAIL $p # $q", {"p": 1, "q": 1}, r"no setting q;.* names .* are \$p$"),
     ],
 )
