@@ -81,6 +81,7 @@ def test_pass_is_recalled_until_the_seed_or_any_file_changes(invoke: Invoke, mp1
     runs.clear()
     again = invoke(*GRADE)
     assert (again.exit_code, again.stdout, runs) == (0, first.stdout, {})
+    assert ("is building" in first.stderr, "is building" in again.stderr) == (True, False)
 
     invoke(*GRADE[:-1], "2")
     assert runs == {"live": 1, "build": 1, "optimised": 10}

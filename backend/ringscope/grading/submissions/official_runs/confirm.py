@@ -199,13 +199,13 @@ class Confirmer:
     def _examine(self, files: Files, folder: Path) -> Iterator[Standing]:
         evidence = self.evidence
         self._has_own_makefile = not isinstance(files.get("Makefile"), MemoryFile)
-        yield self._progress()
         memory = PassMemory(files, folder, self._scenarios, self._seeds)
         if self._has_passed_live and (known := memory.recall()):
             evidence.official.runs.update(known.runs)
             evidence.unlike_live = known.unlike_live
             self._note(*known.notes)
             return
+        yield self._progress()
         # The build leaves a core idle, so we use it for the memory check.
         with ThreadPoolExecutor(1) as examiner:
             self._memory_check = examiner.submit(self._passes_memory_check)
