@@ -1,13 +1,15 @@
-"""Find the one-line bugs in the core that its quick tests miss.
+"""Find the one-line bugs that the quick tests miss.
 
-    python -m tests.mutate session --count 100 --seed 1 > missed.txt
-    python -m tests.mutate session --retry missed.txt  # after you have added tests
+    python -m tests.mutate checking/audit --count 100 --seed 1 > missed.txt
+    python -m tests.mutate checking/audit --retry missed.txt  # after you have added tests
+    python -m tests.mutate peers simulation checking --count 40 --tests tests
 
-The part's quick tests first run unchanged, to record the lines that each test reaches. Each mutant
-then replaces one function in a forked process, so no file changes. That needs Linux or macOS.
+The arguments are packages or modules of `ringscope`. The quick tests first run unchanged, to record
+the lines that each test reaches. Each mutant then replaces one function in a forked process, so no
+file changes. That needs Linux or macOS.
 
-Constants outside functions are not mutated. A surviving mutant may be harmless, or may be caught
-by the tests of another package.
+Constants outside functions are not mutated. A surviving mutant may be harmless. It may also be
+caught by a test that was not selected, or by one that runs the code in another process.
 """
 
 import argparse
@@ -32,37 +34,6 @@ from ringscope.benchmarks.bugs import _edits
 
 ROOT = Path(__file__).parents[1]
 SOURCE = ROOT / "backend" / "ringscope"
-#: For each part, patterns for the names of its modules and of its test files.
-PARTS = {
-    "emulnet": ("emulnet/*", "emulnet/test_*"),
-    "membership": ("peers/membership/*", "peers/membership/test_*"),
-    "ring": ("peers/ring peers/ranges", "peers/test_* peers/store/test_*"),
-    # The store's planted bugs are left out.
-    "store": ("peers/store/[!b]*", "peers/store/test_* stored/test_golden_runs"),
-    "course": (
-        "checking/course/* checking/result/*",
-        "checking/course/test_* checking/result/test_* analysis/runs/test_counted_grade",
-    ),
-    "audit": (
-        "checking/audit/* checking/audit/exemptions/*",
-        "checking/audit/test_* analysis/search/test_search_exemptions "
-        "analysis/search/test_fault_model",
-    ),
-    "grades": (
-        "grading/books/* grading/dbg_log/* grading/submissions/logs/*",
-        "grading/books/test_* grading/dbg_log/test_* grading/submissions/logs/test_*",
-    ),
-    # The tests of sweeps are left out, because one of them cannot be repeated in a process.
-    "dashboard": ("notebook/dashboard", "notebook/test_[!s]* notebook/test_s[!w]*"),
-    "session": (
-        "server/runs/session server/runs/pacer server/runs/manager server/runs/broadcast "
-        "server/runs/frames",
-        "server/runs/test_*",
-    ),
-}
-#: Machine code would ignore a replaced function, so these parts run uncompiled. In "membership",
-#: a surviving mutant then takes up to a minute.
-PARTS_WITH_KERNELS = "emulnet", "membership"
 SWAPS = {"min": "max", "max": "min", "any": "all", "all": "any"}
 #: The result of a mutant by the exit code of its process.
 OUTCOMES = {0: "survived", 1: "killed", -signal.SIGALRM: "hung"}
@@ -96,9 +67,15 @@ def locate(code: CodeType) -> tuple[str, str, int]:
     return code.co_filename, code.co_qualname, code.co_firstlineno
 
 
-def list_mutants(path: Path) -> Iterator[Mutant]:
+def is_kernel(function: ast.FunctionDef) -> bool:
+    return "kernel" in map(ast.unparse, function.decorator_list)
+
+
+def list_mutants(path: Path, *, in_kernels: bool) -> Iterator[Mutant]:
     for function in ast.walk(ast.parse(path.read_bytes())):
-        nodes = [*function.body] if isinstance(function, ast.FunctionDef) else []
+        if not isinstance(function, ast.FunctionDef) or is_kernel(function) != in_kernels:
+            continue
+        nodes = list(function.body)
         for node in nodes:
             if isinstance(node, ast.JoinedStr | ast.Assert | ast.FunctionDef):
                 continue
@@ -188,32 +165,58 @@ class MutationLoop:
             os._exit(2)
 
 
-def find_files(folder: Path, patterns: str) -> list[Path]:
-    return sorted(path for pattern in patterns.split() for path in folder.glob(f"{pattern}.py"))
+def find_modules(name: str) -> list[Path]:
+    """Return the source files of a package or a module, such as `peers/store` or `peers/ring`."""
+    path = SOURCE / name
+    return sorted(path.rglob("*.py")) if path.is_dir() else [path.with_suffix(".py")]
 
 
-def main() -> int:
+def find_test_folder(name: str) -> Path:
+    """Return the innermost folder of tests that mirrors the package or module `name`."""
+    folder = ROOT / "tests" / name
+    while not folder.is_dir():
+        folder = folder.parent
+    return folder
+
+
+def parse_arguments() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
-    parser.add_argument("part", choices=PARTS)
+    parser.add_argument("sources", nargs="+", help="Packages or modules, such as peers/store.")
+    parser.add_argument("--tests", nargs="+", help="Run these tests instead of the package's own.")
     parser.add_argument("--count", type=int, default=100, help="Try at most this many mutants.")
     parser.add_argument("--seed", type=int, default=1, help="Choose the sample of mutants.")
     parser.add_argument("--retry", type=Path, help="Try only the survivors in this earlier output.")
-    options = parser.parse_args()
-    if options.part in PARTS_WITH_KERNELS:
+    parser.add_argument(
+        "--kernels",
+        action="store_true",
+        help="Mutate the kernels instead of the other functions. The tests then run much slower.",
+    )
+    return parser.parse_args()
+
+
+def main() -> int:
+    options = parse_arguments()
+    if options.kernels:
+        # Machine code would ignore a replaced function, so the kernels run uncompiled.
         assert "ringscope.support.kernel" not in sys.modules, (
             "It reads the variable when it is imported."
         )
         os.environ["NUMBA_DISABLE_JIT"] = "1"
-    modules, tests = PARTS[options.part]
-    by_text = {str(m): m for path in find_files(SOURCE, modules) for m in list_mutants(path)}
-    mutants = [*by_text.values()]
+    by_text = {
+        str(mutant): mutant
+        for name in options.sources
+        for path in find_modules(name)
+        for mutant in list_mutants(path, in_kernels=options.kernels)
+    }
+    mutants = list(by_text.values())
     if options.retry:
         lines = options.retry.read_text(encoding="utf-8").splitlines()
         mutants = [mutant for mutant in mutants if f"survived {mutant}" in lines]
     sample = Random(options.seed).sample(mutants, min(options.count, len(mutants)))
     print(f"Trying {len(sample)} of {len(mutants)} mutants.")
+    tests = options.tests or sorted({str(find_test_folder(name)) for name in options.sources})
     arguments = ["--disable-plugin-autoload", "--assert=plain", "--tb=native"]
-    arguments += ["-m", "not slow and not release", *map(str, find_files(ROOT / "tests", tests))]
+    arguments += ["-m", "not slow and not release", *tests]
     return pytest.main(arguments, [MutationLoop(sample)])
 
 
