@@ -19,15 +19,16 @@ import os
 import signal
 import sys
 from collections.abc import Iterator
+from functools import cache
 from pathlib import Path
 from random import Random
+from sys import monitoring
 from types import CodeType, FunctionType
 from typing import NamedTuple
 
 import pytest
 from _pytest.runner import runtestprotocol
 from _pytest.warnings import catch_warnings_for_item
-from coverage import Coverage
 from hypothesis import Phase, settings
 
 from ringscope.benchmarks.bugs import _edits
@@ -43,6 +44,11 @@ class Mutant(NamedTuple):
     path: Path
     old: ast.expr | ast.stmt
     new: str
+
+    @property
+    def line(self) -> tuple[str, int]:
+        """The file and the number of the mutated line."""
+        return str(self.path), self.old.lineno
 
     def __str__(self) -> str:
         location = f"{self.path.relative_to(SOURCE)}:{self.old.lineno}"
@@ -108,7 +114,8 @@ class MutationLoop:
 
     def __init__(self, mutants: list[Mutant]) -> None:
         self.mutants = mutants
-        self.files = {str(mutant.path) for mutant in mutants}
+        #: For the line of each mutant, the tests that reach it.
+        self.reached: dict[tuple[str, int], set[pytest.Item]] = {m.line: set() for m in mutants}
         self.seconds: dict[pytest.Item, float] = {}
         self.functions: list[FunctionType] = []
 
@@ -117,32 +124,60 @@ class MutationLoop:
         settings.load_profile("no shrinking")
 
     def pytest_runtestloop(self, session: pytest.Session) -> bool:
-        coverage = Coverage(data_file=None, config_file=False, include=self.files)
-        with coverage.collect():
-            for test, following in zip(session.items, [*session.items[1:], None], strict=True):
-                coverage.switch_context(test.nodeid)
-                reports = run_test(test, following, log=True)
-                self.seconds[test] = sum(report.duration for report in reports)
-        gc.unfreeze()
-        self.functions = [
-            value
-            for value in gc.get_objects()
-            if type(value) is FunctionType and value.__code__.co_filename in self.files
-        ]
-        gc.freeze()
-        tests = sorted(session.items, key=self.seconds.__getitem__)
+        self.run_unchanged(session.items)
+        self.find_functions_and_clear_caches()
+        selected = {test for mutant in self.mutants for test in self.select_tests(mutant)}
+        tests = [test for test in session.items if test in selected]
         if session.testsfailed or self.run_forked(tests, None) != "survived":
             pytest.exit("The tests fail without a mutant.", 2)
-        reached = {file: coverage.get_data().contexts_by_lineno(file) for file in self.files}
         print()
         outcomes = []
         for mutant in self.mutants:
-            names = reached[str(mutant.path)].get(mutant.old.lineno, ())
-            outcomes.append(self.run_forked([t for t in tests if t.nodeid in names], mutant))
+            outcomes.append(self.run_forked(self.select_tests(mutant), mutant))
             if outcomes[-1] != "killed":
                 print(outcomes[-1], mutant, flush=True)
-        print(", ".join(f"{outcomes.count(name)} {name}" for name in sorted({*outcomes})))
+        print(", ".join(f"{outcomes.count(name)} {name}" for name in sorted(set(outcomes))))
         return True
+
+    def run_unchanged(self, tests: list[pytest.Item]) -> None:
+        """Run the tests, and record their durations and the mutated lines that they reach."""
+
+        def on_line(code: CodeType, number: int) -> object:
+            if (code.co_filename, number) not in self.reached:
+                return monitoring.DISABLE
+            self.reached[code.co_filename, number].add(test)
+            return None
+
+        test = tests[0]
+        monitoring.use_tool_id(monitoring.COVERAGE_ID, "mutate")
+        monitoring.register_callback(monitoring.COVERAGE_ID, monitoring.events.LINE, on_line)
+        monitoring.set_events(monitoring.COVERAGE_ID, monitoring.events.LINE)
+        for test, following in zip(tests, [*tests[1:], None], strict=True):
+            reports = run_test(test, following, log=True)
+            self.seconds[test] = sum(report.duration for report in reports)
+        monitoring.free_tool_id(monitoring.COVERAGE_ID)
+
+    def find_functions_and_clear_caches(self) -> None:
+        """Find the functions of the mutated files, and drop all results of the original code."""
+        files = {file for file, _ in self.reached}
+        cached_function_type = type(cache(print))
+        gc.unfreeze()
+        for value in gc.get_objects():
+            if type(value) is FunctionType and value.__code__.co_filename in files:
+                self.functions.append(value)
+            elif type(value) is cached_function_type:
+                value.cache_clear()
+        gc.freeze()
+
+    def select_tests(self, mutant: Mutant) -> list[pytest.Item]:
+        """Return the tests that reach the mutant, fastest first, and then the rest of their files.
+
+        The rest may use a result that one of these tests has computed, as in a shared fixture.
+        """
+        reaching = self.reached[mutant.line]
+        files = {test.path for test in reaching}
+        others = [test for test in self.seconds if test.path in files and test not in reaching]
+        return sorted(reaching, key=self.seconds.__getitem__) + others
 
     def run_forked(self, tests: list[pytest.Item], mutant: Mutant | None) -> str:
         if child := os.fork():
@@ -150,12 +185,8 @@ class MutationLoop:
         try:
             if mutant:
                 mutant.apply(self.functions)
-            for namespace in {id(f.__globals__): f.__globals__ for f in self.functions}.values():
-                for value in namespace.values():
-                    if hasattr(type(value), "cache_clear"):  # It has results of the original code.
-                        value.cache_clear()
             for test, following in zip(tests, [*tests[1:], None], strict=False):
-                signal.alarm(5 + int(5 * self.seconds[test]))
+                signal.alarm(30 + int(5 * self.seconds[test]))
                 if any(report.failed for report in run_test(test, following, log=False)):
                     if mutant is None:
                         os.write(2, f"{test.nodeid} fails when it is repeated.\n".encode())
