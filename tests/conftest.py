@@ -73,7 +73,7 @@ SLOW_SECONDS = 1
 #: the other cores idle, and two workers that shared a group would both do its set-up.
 JOURNEYS = (
     ("tests/windows/", "tests/browser/test_main_job.py"),
-    ("tests/browser/test_site", "tests/test_contributing.py", "tests/test_end_to_end.py"),
+    ("tests/browser/test_site", "tests/test_end_to_end.py"),
     ("tests/test_package.py",),
 )
 

@@ -1,11 +1,10 @@
-"""Record runs with contention and faults: `python golden_runs.py RULES > golden-runs.txt`.
+"""Generate runs with contention and faults, and compute their digests.
 
-Run this with the release that introduced those rules, so it may use only what release 0.6 had. Each
+The release that introduces a rules number records these in `golden-runs.txt`; see `record.py`. Each
 line has a seed, and a digest for each part of the run. No wording is hashed.
 """
 
 import json
-import sys
 from collections.abc import Iterator
 from hashlib import sha256
 from random import Random
@@ -105,7 +104,9 @@ def digest_run(conf: str) -> dict[str, str]:
     return {part: sha256(text.encode()).hexdigest()[:10] for part, text in texts.items()}
 
 
-if __name__ == "__main__":
-    for seed in *SHORT_SEEDS, *LONG_SEEDS:
-        # Without a RULES line, a release uses its newest rules. Release 0.6 has no such line.
-        print(seed, *digest_run(make_conf(seed, int(sys.argv[1]))).values())
+def list_digests(rules: int) -> str:
+    """Return the text of `golden-runs.txt` for the newest rules, which have the number `rules`."""
+    seeds = *SHORT_SEEDS, *LONG_SEEDS
+    return "".join(
+        f"{seed} {' '.join(digest_run(make_conf(seed, rules)).values())}\n" for seed in seeds
+    )

@@ -1,6 +1,7 @@
-"""The releases whose stored data must still open.
+"""The releases that have stored examples, which must still open.
 
-This module imports nothing from `ringscope`, so that it also works with an old release.
+A release is listed only if it has changed the rules or a stored format; see `record.py`. This
+module imports nothing from `ringscope`, so that it also works with an old release.
 """
 
 import json
@@ -12,7 +13,7 @@ class Release(NamedTuple):
     """An earlier release, and the records that it made.
 
     Attributes:
-        name: The version without its last number, such as "0.11".
+        name: The version without a final ".0", such as "0.11".
         commit: The commit that was released.
         rules: The number of the rules that its new runs followed.
     """

@@ -1,6 +1,6 @@
 """Store one of everything that a release can store, and what it shows of it.
 
-Run it with the environment of that release, as "Make a release" in CONTRIBUTING.md shows.
+`record.py` calls this module.
 """
 
 import gzip
@@ -10,7 +10,6 @@ import subprocess
 import sys
 import zipfile
 from pathlib import Path
-from tempfile import TemporaryDirectory
 from typing import Any
 
 import ringscope as rs
@@ -206,7 +205,7 @@ def points(grade: dict[str, Any]) -> list[int | None]:
     return [grade[assignment] and grade[assignment]["total"] for assignment in ("mp1", "mp2")]
 
 
-def main(folder: Path, work: Path) -> None:
+def store_examples(folder: Path, work: Path) -> None:
     """Fill `folder`; `work` is for what is not kept."""
     (node := work / "mine.py").write_text(NODE.format(3))
     limits = ServerLimits(grades_programs=True, program_isolation=False)
@@ -367,8 +366,3 @@ def main(folder: Path, work: Path) -> None:
     rs.sweep(
         OWN, rs.measures.outcomes, seeds=range(1, 4), t_fail=[5, 10], resume=folder / "sweep.jsonl"
     )
-
-
-if __name__ == "__main__":
-    with TemporaryDirectory() as temporary:
-        main(Path(sys.argv[1]).absolute(), Path(temporary))

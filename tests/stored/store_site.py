@@ -1,18 +1,16 @@
 """Visit the static site of a release, and keep its links and what the browser has stored.
 
-Run it like `store.py`, with the same folder.
+`record.py` calls this module, after `store.py` has filled the folder.
 """
 
 import gzip
 import json
 import re
-import sys
 from contextlib import suppress
 from pathlib import Path
-from tempfile import TemporaryDirectory
 
 from playwright.sync_api import Error, Page, expect
-from store import NODE, OWN
+from tests.stored.store import NODE, OWN
 
 from ringscope.benchmarks.browser import browsing
 from ringscope.benchmarks.site import READY, ask_engine, static_host
@@ -50,7 +48,7 @@ def drop(page: Page, name: str, text: str) -> None:
     )
 
 
-def main(folder: Path, site: Path) -> None:
+def store_visit(folder: Path, site: Path) -> None:
     build_site(site, demos=[])
     with browsing() as browser, static_host(site) as (address, _):
         page = browser.new_page(viewport={"width": 1440, "height": 900})
@@ -64,8 +62,7 @@ def main(folder: Path, site: Path) -> None:
         page.goto(f"{address}?at=runs/{run}")
         links = {"run": shared(page)}
         drop(page, "mine.py", NODE.format(3))
-        # Releases up to 0.11 call this button "Save and play".
-        page.get_by_role("button", name=re.compile("Save and (run|play)")).click()
+        page.get_by_role("button", name="Save and run").click()
         expect(page.locator("[data-peer]")).to_have_count(4)
         links["node"] = shared(page)
         drop(page, "coffee.toml", (folder / "lesson.toml").read_text("utf-8"))
@@ -75,8 +72,3 @@ def main(folder: Path, site: Path) -> None:
     del storage["origin"]
     (folder / "site-links.json").write_text(json.dumps(links, indent=1))
     (folder / "site-storage.json.gz").write_bytes(gzip.compress(json.dumps(storage).encode()))
-
-
-if __name__ == "__main__":
-    with TemporaryDirectory() as temporary:
-        main(Path(sys.argv[1]), Path(temporary, "course"))

@@ -9,12 +9,15 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-from tests.stored.releases import Release
+from tests.stored.releases import RELEASES, Release
 from tests.upgrade import files, pages
 from tests.upgrade.results import Results
 
 ROOT = Path(__file__).parents[2]
-#: The results that the last release got from its own examples.
+#: The release whose examples are run. A new release need not replace it, because what an earlier
+#: manual has shown must keep working, too.
+[RELEASE] = [release for release in RELEASES if release.name == "0.15"]
+#: The results that this release got from its own examples.
 RECORD = Path(__file__).with_name("examples.json")
 PAGE_SUFFIXES = (".md", ".ipynb")
 #: These are paths in the release. Its pages copy some folders of C++ from its tests.

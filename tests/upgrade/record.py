@@ -12,8 +12,14 @@ from pathlib import Path
 from tempfile import TemporaryDirectory
 from typing import Any
 
-from tests.stored.releases import RELEASES
-from tests.upgrade.examples import RECORD, ROOT, extract_release, list_examples, run_example
+from tests.upgrade.examples import (
+    RECORD,
+    RELEASE,
+    ROOT,
+    extract_release,
+    list_examples,
+    run_example,
+)
 
 import ringscope
 
@@ -27,14 +33,15 @@ def main() -> None:
     if Path(ringscope.__file__).is_relative_to(ROOT / "backend"):
         sys.exit("This is today's code. Use the Python of the release that you want to record.")
     os.environ["LOKY_MAX_CPU_COUNT"] = "1"  # As in the tests.
-    [release] = [entry for entry in RELEASES if ringscope.__version__ == f"{entry.name}.0"]
+    if ringscope.__version__.removesuffix(".0") != RELEASE.name:
+        sys.exit(f"This is release {ringscope.__version__}. Use the Python of {RELEASE.name}.")
     lines = []
     with TemporaryDirectory() as temporary:
-        source = extract_release(release, Path(temporary))
+        source = extract_release(RELEASE, Path(temporary))
         for example in list_examples(source):
             print(example, file=sys.stderr)
             with TemporaryDirectory() as folder:
-                results = run_example(release, source, example, Path(folder))
+                results = run_example(RELEASE, source, example, Path(folder))
             steps = [
                 f"  {json.dumps(step)}: {json.dumps(result)}"
                 for step, result in results.items()

@@ -1,4 +1,4 @@
-"""The examples of the last release give today the results that the release recorded.
+"""The examples of an earlier release give today the results that the release recorded.
 
 `record.py` makes the record. Results are exit codes, points, violated properties and run ids, but
 not the wording of messages.
@@ -8,10 +8,10 @@ import json
 import shutil
 
 import pytest
-from tests.stored.releases import RELEASES
 from tests.upgrade.examples import (
     PAGE_SUFFIXES,
     RECORD,
+    RELEASE,
     extract_release,
     list_examples,
     run_example,
@@ -19,9 +19,8 @@ from tests.upgrade.examples import (
 from tests.upgrade.pages import run_page
 from tests.upgrade.results import list_differences
 
-RELEASE = RELEASES[-1]
 RECORDED = json.loads(RECORD.read_text("utf-8"))
-#: The results that the changelog lists as corrected. The next release records them instead.
+#: The results that the changelog lists as corrected.
 CORRECTED = {
     # This folder lacks the course's driver, so official runs cannot confirm its points.
     "docs/reference/cpp.md": [
@@ -36,7 +35,7 @@ pytestmark = pytest.mark.slow
 
 @pytest.fixture(scope="module")
 def source(tmp_path_factory):
-    """The folder with the manual and the examples of the last release."""
+    """The folder with the manual and the examples of the recorded release."""
     return extract_release(RELEASE, tmp_path_factory.mktemp("release"))
 
 

@@ -25,7 +25,7 @@ IMPOSSIBLE = "impossible"
 
 
 class Richer(Store):
-    """Operations that the recipe of CONTRIBUTING.md could add."""
+    """Operations that a contributor could add."""
 
     def exchange(self, expected: str, value: str) -> None:
         if self.value != expected:
