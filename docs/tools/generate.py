@@ -35,17 +35,11 @@ from ringscope.cli.group import COMMANDS, MANUAL_PAGES
 from ringscope.cli.sweep import MEASURES
 from ringscope.grading.dbg_log import log_file, strict
 from ringscope.grading.submissions.logs.logged_run import LIMITS as REPLAY
-from ringscope.server.commands.guide import (
-    MAIN_GROUP,
-    OTHER_GROUPS,
-    get_group,
-    get_request,
-    list_routes,
-)
+from ringscope.server.commands.guide import MAIN_GROUP, get_group, get_request, list_routes
 from ringscope.server.commands.past import MAX_MESSAGES
 from ringscope.server.commands.table import EVENTS
 from ringscope.server.jobs.task_kinds import _MAX_QUEUED_GRADINGS
-from ringscope.server.limits import MAX_LOCAL_PEERS, MAX_STEP, ServerLimits
+from ringscope.server.limits import MAX_LOCAL_PEERS, ServerLimits
 from ringscope.server.problems import ProblemKind
 from ringscope.server.web.openapi import openapi
 from ringscope.simulation import scenario
@@ -150,12 +144,6 @@ def main_requests() -> str:
     return table("request", "what it does", rows=rows)
 
 
-def request_groups() -> str:
-    """Return a table of the groups of all other requests."""
-    rows = ((group.name, group.description) for group in OTHER_GROUPS)
-    return table("group", "what its requests do", rows=rows)
-
-
 def errors() -> str:
     """Return the kinds of errors of the server."""
     return f"{names(get_args(ProblemKind))}."
@@ -184,14 +172,12 @@ def sockets() -> str:
 _LIMITS = """
 ## Files and exports
 
-These limits apply both on a server and on the command line.
-
 | what | at most |
 |---|---|
-| a scenario | {conf:,} bytes. Each [setting](scenarios.md) also has its own range. |
+| a scenario | {conf:,} bytes |
 | a lesson | {lesson:,} bytes |
-| a log | {log_mib} MiB, and {lines:,} lines, not counting debug output |
-| an HTML export | {graded} peers, and peers² × ticks must not exceed {cells:,} |
+| a log | {log_mib} MiB, and {lines:,} lines without debug output |
+| an HTML export | {graded} peers, and {cells:,} for peers² × ticks |
 | a ShiViz export | {shiviz} peers |
 | a Perfetto export | {perfetto:,} messages |
 
@@ -199,80 +185,64 @@ These limits apply both on a server and on the command line.
 
 | what | at most |
 |---|---|
-| size | {peers:,} peers, {ticks:,} ticks, {keys:,} keys |
-| timeline | {timeline:,} lines or actions, which may refer to peers {named:,} times in total |
-| gossip | {gossip:,} member list entries per tick (peers² × `FANOUT`) |
-| actions that you add during the run | {actions:,} |
-| one `step` command | {step:,} ticks |
-| grading MP1 during the run | {graded} peers. A larger run is graded when it ends. |
-| showing the log lines behind an MP1 grade | {grade_peers:,} peers |
+| size | {peers:,} peers, {ticks:,} ticks, {keys:,} keys, and {gossip:,} for peers² × `FANOUT` |
+| timeline | {timeline:,} actions, which name peers {named:,} times |
+| actions that you add | {actions:,} |
+| grading MP1 before the run ends | {graded} peers |
 
 ## What a server keeps
 
-| what | at most | what happens at the limit |
+A *plain* run has no label, no added action and no branch, and is no branch.
+
+| what | at most | at the limit |
 |---|---|---|
-| runs in progress | {running} | Runs that nobody is watching are paused. |
-| large runs in memory: C++, programs, or over {local} peers | {large} | \
-Runs that nobody is watching are unloaded. |
-| *plain* runs, which have no label, no added action and no branch, and are no branch | \
-{stored_runs:,}, and as many for guests | \
-The client with the most plain runs loses its oldest unwatched one. |
-| all runs, except those of guests | {run_bytes:,} bytes | \
-Old plain runs are deleted. Without any, a new run is refused (409) until you delete a run. |
-| guests' runs | \
-{guest_run_bytes:,} bytes for each guest, and {all_guest_run_bytes:,} in total | \
-The same, also for a new action. With the token, `GET /api/runs?guests=true` lists them. |
-| stored scenarios | {stored_scenarios} | The server refuses to store more. |
-| stored lectures | {lectures:,} | Older lectures are deleted, unless they have votes. |
-| lessons with a short address | {lessons:,} | The server refuses to store more. |
-| the staff's classes | {class_capacity:,} bytes in total | \
-A new class is refused (409) until you delete one. |
-| all guests' classes | {guest_classes:,}, with {guest_class_capacity:,} bytes in total | \
-A guest's new class is refused (409). |
-| other uploads of logs or programs | {log_gradings}, with {log_capacity:,} bytes in total | \
-The oldest are deleted. Guests' uploads are counted separately. |
-| connections | {connections:,} | The client with the most connections loses a connection. |
+| runs in progress | {running} | Unwatched runs are paused. |
+| runs in memory with C++, programs or over {local} peers | {large} | Unwatched runs are unloaded. |
+| plain runs | {stored_runs:,}, and as many for guests | \
+The client with the most loses its oldest. |
+| the staff's runs | {run_bytes:,} bytes | \
+Old plain runs are deleted. Then new runs are refused (409). |
+| guests' runs | {guest_run_bytes:,} bytes each, {all_guest_run_bytes:,} in total | \
+The same. `GET /api/runs?guests=true` lists them. |
+| scenarios, shared lessons | {stored_scenarios} and {lessons:,} | More are refused. |
+| lectures | {lectures:,} | Old ones without votes are deleted. |
+| classes | {class_capacity:,} bytes, and {guest_class_capacity:,} for up to \
+{guest_classes:,} guests' classes | More are refused (409). |
+| other uploads | {log_gradings}, with {log_capacity:,} bytes | The oldest are deleted. |
+| lines of logs | {log_bytes:,} bytes per log, {log_kept:,} compressed per upload | \
+The lines are not stored. |
 
 ## Requests and answers
 
+A client is an IP address, so students who share a router count as one.
+
 | what | at most |
 |---|---|
-| requests from one client | {rate} per second, and {burst} at once. Further requests are delayed. |
-| cost of a large request | 100 requests. Each kB of the body counts as one request. |
-| body of a request | {upload:,} bytes |
-| headers of a request | 64 KiB per header (all cookies share one header), and 128 KiB in total |
-| idle connection | 60 s |
+| connections | {connections:,} |
+| requests from one client | {rate} per second. More are delayed, and large ones count as several. |
+| one request | {upload:,} bytes, and 64 KiB per header |
 | one socket | {waiting} unanswered commands, and {watched} watched runs |
 | one response | {events:,} events, {messages:,} messages, or {log_lines} lines of a log |
 | one lecture | {phones:,} phones, and {polls} questions |
 
 ## Long work on a server
 
-| job | jobs at the same time | limits of each job |
+| job | at once | limits of each job |
 |---|---|---|
-| gradings of scenarios | {jobs}, and {queued} more wait their turn | \
+| gradings | {jobs}, and {queued} wait | \
 {grade_files} scenarios, {grade_nodes} nodes, {grade_cells:,} runs, \
 {grade_peers:,} peers, {grade_seconds:,.0f} s of processor time |
 | failure searches | {hunts} | {hunt_peers} peers, {hunt_seconds:.0f} s |
 | experiments | {experiments} | {experiment_runs:,} runs, \
 {experiment_seconds:.0f} s of processor time |
-| uploads of logs | {log_jobs} (others wait up to {log_wait:.0f} s) | {log_upload:,} bytes, \
+| uploads of logs | {log_jobs} | {log_upload:,} bytes, \
 {log_files:,} files, {log_sets:,} submissions, {log_unpacked:,} bytes unpacked, \
 {log_seconds:.0f} s of processor time, {log_patience:.0f} s per submission |
 | uploads of programs | {program_jobs} | {program_upload:,} bytes, {programs:,} programs \
-({guest_programs} programs for a guest) |
-| comparisons of two runs | 1 | |
-| exports of large runs | {transcripts} | |
-| questions about the messages of large runs | {inquiries} | |
+({guest_programs} for a guest) |
 
-## Logs on a server
-
-| what | at most |
-|---|---|
-| a log whose lines the server stores | {log_bytes:,} bytes |
-| the stored logs of one upload | {log_kept:,} bytes, compressed |
-| the replay of a log | {replay.peers:,} peers, {replay.ticks:,} ticks, \
-{replay.records:,} lines about peers and operations |
+A log can be replayed with up to {replay.peers:,} peers, {replay.ticks:,} ticks and \
+{replay.records:,} lines.
 """
 
 
@@ -288,7 +258,6 @@ def limits() -> str:
         shiviz=shiviz.MAX_PEERS,
         perfetto=perfetto.MAX_MESSAGES,
         queued=_MAX_QUEUED_GRADINGS,
-        step=MAX_STEP,
         local=MAX_LOCAL_PEERS,
         graded=GRADED_PEERS,
         messages=MAX_MESSAGES,
@@ -449,7 +418,6 @@ PARTS: Mapping[str, Callable[..., str]] = {
     "official": official,
     "operations": operations,
     "properties": properties,
-    "request-groups": request_groups,
     "sockets": sockets,
     "strict": strict_rules,
     "suite": suite,
