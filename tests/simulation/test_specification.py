@@ -119,7 +119,46 @@ def test_removing_refusals_and_reads_changes_no_final_value(rules, exit_code):
 
 # --- limits ---
 
-EXAMPLES = re.findall(r"```text\n(.*?)```", PAGE, re.DOTALL)
+EXAMPLES = [
+    # Peer 4 misses the first create, so it gives a promise to the second, whose clock is ahead.
+    """
+    MAX_NNB: 8
+    TICKS: 200
+    AT 15 SKEW 1 BY 60
+    AT 20 CREATE tea old VIA 7
+    AT 22 CUT FROM 7 TO 4 UNTIL 26
+    AT 26 CREATE tea refused VIA 1
+    AT 50 PARTITION 7,8 UNTIL 130
+    AT 52 UPDATE tea new VIA 7
+    AT 190 READ tea VIA 7
+    """,
+    # Peers 2 and 3 continue without the paused peer 1, and then leave.
+    """
+    MAX_NNB: 3
+    TICKS: 200
+    AT 20 CREATE tea old
+    AT 30 PAUSE 1 UNTIL 120
+    AT 31 FAIL 2
+    AT 31 FAIL 3
+    AT 32 RESTART 2 KEEP
+    AT 32 RESTART 3 KEEP
+    AT 72 UPDATE tea new VIA 3
+    AT 92 LEAVE 2
+    AT 92 LEAVE 3
+    AT 190 READ tea VIA 1
+    """,
+    # Peer 2 has the only copy, and leaves before it learns that peer 1 has returned.
+    """
+    MAX_NNB: 2
+    TICKS: 200
+    AT 16 LEAVE 1
+    AT 18 CREATE tea old VIA 2
+    AT 30 JOIN 1
+    AT 30 CUT BETWEEN 2 AND 1 UNTIL 50
+    AT 48 LEAVE 2
+    AT 190 READ tea VIA 1
+    """,
+]
 LIMITS = [("old", "split"), ("old", "all-leaving"), ("failure", "all-leaving")]
 
 

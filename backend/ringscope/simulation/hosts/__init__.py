@@ -3,6 +3,9 @@
 Start reading with `host`, which defines the interface `Host`. `store_host` runs the built-in store,
 `node_host` a user's Python node, `cpp_host` a C++ solution, and `program_host` a socket program. To
 add a kind of peer, write a subclass of `Host` and select it in `host_class`.
+
+Other code should not test the kind of peer. `simulation.scenario.node_capabilities` says what each
+kind offers, and `analysis.search.profiles` says which faults and clients the search uses for it.
 """
 
 from typing import Any
