@@ -172,12 +172,14 @@ def sockets() -> str:
 _LIMITS = """
 ## Files and exports
 
+These limits apply on a server and on the command line.
+
 | what | at most |
 |---|---|
 | a scenario | {conf:,} bytes |
 | a lesson | {lesson:,} bytes |
 | a log | {log_mib} MiB, and {lines:,} lines without debug output |
-| an HTML export | {graded} peers, and {cells:,} for peers² × ticks |
+| an HTML export | {graded} peers, and peers² × ticks must not exceed {cells:,} |
 | a ShiViz export | {shiviz} peers |
 | a Perfetto export | {perfetto:,} messages |
 
@@ -185,8 +187,9 @@ _LIMITS = """
 
 | what | at most |
 |---|---|
-| size | {peers:,} peers, {ticks:,} ticks, {keys:,} keys, and {gossip:,} for peers² × `FANOUT` |
-| timeline | {timeline:,} actions, which name peers {named:,} times |
+| size | {peers:,} peers, {ticks:,} ticks, {keys:,} keys |
+| peers² × `FANOUT` | {gossip:,} |
+| timeline | {timeline:,} actions, which may name peers {named:,} times in total |
 | actions that you add | {actions:,} |
 | grading MP1 before the run ends | {graded} peers |
 
@@ -199,15 +202,17 @@ A *plain* run has no label, no added action and no branch, and is no branch.
 | runs in progress | {running} | Unwatched runs are paused. |
 | runs in memory with C++, programs or over {local} peers | {large} | Unwatched runs are unloaded. |
 | plain runs | {stored_runs:,}, and as many for guests | \
-The client with the most loses its oldest. |
+The client with the most loses its oldest run. |
 | the staff's runs | {run_bytes:,} bytes | \
 Old plain runs are deleted. Then new runs are refused (409). |
-| guests' runs | {guest_run_bytes:,} bytes each, {all_guest_run_bytes:,} in total | \
+| guests' runs | {guest_run_bytes:,} bytes per guest, {all_guest_run_bytes:,} in total | \
 The same. `GET /api/runs?guests=true` lists them. |
-| scenarios, shared lessons | {stored_scenarios} and {lessons:,} | More are refused. |
+| scenarios | {stored_scenarios} | More are refused. |
+| shared lessons | {lessons:,} | More are refused. |
 | lectures | {lectures:,} | Old ones without votes are deleted. |
-| classes | {class_capacity:,} bytes, and {guest_class_capacity:,} for up to \
-{guest_classes:,} guests' classes | More are refused (409). |
+| the staff's classes | {class_capacity:,} bytes | More are refused (409). |
+| all guests' classes | {guest_classes:,}, with {guest_class_capacity:,} bytes | \
+More are refused (409). |
 | other uploads | {log_gradings}, with {log_capacity:,} bytes | The oldest are deleted. |
 | lines of logs | {log_bytes:,} bytes per log, {log_kept:,} compressed per upload | \
 The lines are not stored. |
@@ -229,7 +234,7 @@ A client is an IP address, so students who share a router count as one.
 
 | job | at once | limits of each job |
 |---|---|---|
-| gradings | {jobs}, and {queued} wait | \
+| gradings | {jobs}, and {queued} more can wait | \
 {grade_files} scenarios, {grade_nodes} nodes, {grade_cells:,} runs, \
 {grade_peers:,} peers, {grade_seconds:,.0f} s of processor time |
 | failure searches | {hunts} | {hunt_peers} peers, {hunt_seconds:.0f} s |
