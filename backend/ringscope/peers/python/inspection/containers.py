@@ -237,8 +237,9 @@ class _Opaque(MutableObject):
         self.is_endless = isinstance(holder, count)
 
     def read(self) -> tuple[object, ...]:
-        parts = [self.holder, *gc.get_referents(self.holder)]
+        # The first use of `gi_frame` creates a frame object, which is a referent from then on.
         step = getattr(getattr(self.holder, "gi_frame", None), "f_lasti", None)
+        parts = [self.holder, *gc.get_referents(self.holder)]
         sizes = [length_hint(part, -1) for part in parts if not isinstance(part, type)]
         return parts, sizes, step, repr(self.holder)
 
