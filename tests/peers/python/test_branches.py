@@ -7,7 +7,7 @@ import pytest
 
 from ringscope.benchmarks.planted import SOUND, planted_scenario
 from ringscope.events import NodeFailed
-from ringscope.peers.python.branches.gaps import code_coverage, protocol_functions
+from ringscope.peers.python.branches.gaps import CodeCoverage, code_coverage, protocol_functions
 from ringscope.peers.python.branches.recorder import probing
 from ringscope.peers.python.inspection.tracing import tracing
 from ringscope.peers.python.loading.code import from_source
@@ -259,3 +259,26 @@ def test_crlf_and_form_feeds_do_not_shift_the_text_of_a_gap():
     source = HEAD + "# \x0c \u2028\n" + dedent(SPLIT).replace("== 2", "== 7")
     found = coverage(scenario_of(from_source("probed", source.replace("\n", "\r\n")))).gaps
     assert [gap.text for gap in found[:2]] == ["self.id == 7", "self.is_second = self.is_small()"]
+
+
+def test_coverage_counts_lines_and_conditions_and_lists_unreached_lines_first():
+    code = node("""\
+        class N(rs.Node):
+            def start(self):
+                if self.id == 1 or self.id > 0:
+                    return
+                self.never = [
+                    1]
+                self.never = [
+                    2]
+    """)
+    found = coverage(scenario_of(code))
+    report = [
+        "Lines reached: 2 of 4. Conditions that were both true and false: 1 of 2.",
+        "  probed.py:8-11 in start, never reached: self.never = [",
+        "  probed.py:6 in start, always true: self.id > 0",
+    ]
+    assert [*found.describe()] == report
+    assert [*found.describe(1)] == [*report[:2], "  and 1 more"]
+    assert [*CodeCoverage(2, 2).describe()] == ["Lines reached: 2 of 2."]
+    assert [*CodeCoverage().describe()] == []
