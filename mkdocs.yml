@@ -24,7 +24,9 @@ validation: { anchors: warn }
 extra_css: [docs/site.css]
 markdown_extensions: [admonition, tables, toc, pymdownx.highlight, pymdownx.superfences]
 plugins:
-  - search
+  - search:
+      # A heading has the boost 1000. By default, a tag would outweigh all other words of a query.
+      fields: { tags: { boost: 2500 } }
 nav:
   - README.md
   - docs/README.md

@@ -22,6 +22,20 @@ ROOT = Path(__file__).absolute().parents[2]
 TARGET = ROOT / "build/manual"
 _FILES = ("README.md", "CONTRIBUTING.md", "SECURITY.md", "CHANGELOG.md", "LICENSE")
 _SOURCE_LINK = re.compile(r"\]\((?:\.\./)+((?:backend|frontend|testcases|tests)/[^)#]+)")
+#: The words of a result, by the section that explains them. The search ranks a tag above a heading
+#: (see mkdocs.yml), ignores words such as "not", and also matches the beginning of a word. So a tag
+#: leaves out words that other pages need: "limits", and the "exercise" in "never exercised".
+_SEARCH_TAGS = {
+    "fault-tolerance.html#passed": ["passed", "survived"],
+    "fault-tolerance.html#failed": ["bug", "wrong answer"],
+    "fault-tolerance.html#not-decided": ["not decided", "undecided"],
+    "fault-tolerance.html#beyond-the-limits": ["beyond"],
+    "fault-tolerance.html#does-not-apply": ["does not apply"],
+    "fault-tolerance.html#the-audit-intact-lost-wrong-or-unreadable-keys": ["damaged"],
+    "nodes.html#invariants": ["never"],
+    "cpp.html#confirmation": ["not confirmed", "provisional"],
+    "submissions.html#the-final-grade": ["in doubt"],
+}
 
 
 def build(*, is_standalone: bool) -> None:
@@ -37,6 +51,7 @@ def build(*, is_standalone: bool) -> None:
             runpy.run_path(str(ROOT / "docs/notebooks.py"))["make_standalone"](sources)
         _add_notebook_pages(sources)
         _run_mkdocs(sources, site, is_strict=is_standalone)
+        _tag_search_index(site / "search/search_index.json")
         for page in pages:  # `ringscope manual` prints these files.
             shutil.copyfile(ROOT / page, site / page)
         if TARGET.exists():
@@ -84,6 +99,15 @@ def _run_mkdocs(sources: Path, site: Path, *, is_strict: bool) -> None:
     command = [sys.executable, "-m", "mkdocs", "build", strictness, "--site-dir", str(site)]
     if code := subprocess.call(command, cwd=ROOT, env=os.environ | variables):
         sys.exit(code)
+
+
+def _tag_search_index(path: Path) -> None:
+    """Add `_SEARCH_TAGS` to the index, because MkDocs itself can tag only whole pages."""
+    index = json.loads(path.read_text("utf-8"))
+    for section in index["docs"]:
+        if tags := _SEARCH_TAGS.get(section["location"].removeprefix("docs/reference/")):
+            section["tags"] = tags
+    path.write_text(json.dumps(index, separators=(",", ":")), "utf-8")
 
 
 if __name__ == "__main__":

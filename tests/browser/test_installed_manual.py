@@ -32,6 +32,22 @@ SCENARIOS = {
     "Failed": READ_TEST + "AT 140 FAIL 8\nAT 140 FAIL 10\nAT 140 FAIL 5\n",
     "Not decided": "MAX_NNB: 10\nTICKS: 100\nAT 99 FAIL 3\n",
 }
+#: The reference page that explains each word of a result.
+RESULT_WORDS = {
+    "Passed": "fault-tolerance",
+    "Failed": "fault-tolerance",
+    "Not decided": "fault-tolerance",
+    "beyond the limits": "fault-tolerance",
+    "does not apply": "fault-tolerance",
+    "survived": "fault-tolerance",
+    "bug": "fault-tolerance",
+    "damaged": "fault-tolerance",
+    "wrong answer": "fault-tolerance",
+    "never exercised": "nodes",
+    "not confirmed": "cpp",
+    "provisional": "cpp",
+    "in doubt": "submissions",
+}
 
 
 class Document(HTMLParser):
@@ -224,14 +240,26 @@ def test_a_result_links_to_the_section_that_explains_it(tab, installed, word):
     expect(opened.value.locator(":target")).to_have_text(word)
 
 
-def test_served_manual_has_its_version_pictures_figures_and_search(tab, installed):
+def test_served_manual_has_its_version_pictures_and_figures(tab, installed):
     tab.goto(f"{installed}/manual")
     expect(tab).to_have_title(f"Ringscope {rs.__version__}")
     assert tab.locator("article img").evaluate("picture => picture.naturalWidth") > 0
-    tab.get_by_role("textbox", name="Search").press_sequentially("not decided")
-    expect(tab.locator(".md-search-result a[href$='#not-decided']")).to_be_attached()
     tab.goto(f"{installed}/manual/docs/notebooks/swim.html")
     expect(tab.locator(".main-svg").first).to_be_visible()
+
+
+def test_search_lists_first_the_page_that_explains_a_word_of_a_result(tab, installed):
+    tab.goto(f"{installed}/manual/")
+    search = tab.get_by_role("textbox", name="Search")
+    hits = tab.locator(".md-search-result__link")
+    for words, page in RESULT_WORDS.items():
+        search.fill(words)
+        search.press("End")  # The search starts when a key is released.
+        address = re.compile(rf"/reference/{page}\.html")
+        expect(hits.first).to_have_attribute("href", address)
+        search.clear()
+        search.press("End")
+        expect(hits).to_have_count(0)
 
 
 def test_an_autograder_gets_no_manual_because_its_tutorials_have_solutions(environment, tmp_path):
