@@ -12,6 +12,7 @@ from functools import cache
 from operator import attrgetter
 
 from tests.checking.audit.stores import Mirror
+from tests.peers.cpp.conftest import SOLUTION
 
 import ringscope as rs
 from ringscope.checking.audit.assessment import ToleranceChecker
@@ -39,9 +40,11 @@ from ringscope.events import (
     TickEnded,
 )
 from ringscope.notebook.run import load_quietly
+from ringscope.peers.ring import Placement
 from ringscope.simulation.faults.fault import LastingFault
 from ringscope.simulation.faults.registry import parse_line
 from ringscope.simulation.observed_run import EventDispatcher
+from ringscope.simulation.scenario import Scenario
 
 PEERS = (1, 2, 3, 4, 5)
 TICKS = 200
@@ -72,14 +75,26 @@ class PromisesConsistency(OnRing):
 
 
 OffRing = Mirror
+#: A student's C++, which is never compiled here.
+CPP = SOLUTION
 #: The arguments of `MadeUpRun` for a store that is held to the course's assignment.
 ASSIGNMENT = {"node": OnRing, "is_course_test": True}
 
 
+class _WithOurRing(Scenario):
+    """Has the ring of the other nodes, because only compiled C++ can compute its own."""
+
+    placement = Placement(3, 2)
+
+
 @cache
 def scenario_of(node=None, settings=""):
-    text = f"MAX_NNB: 5\nTICKS: {TICKS}\nVIRTUAL_NODES: 2\n{settings}"
+    ring = "" if node is CPP else "VIRTUAL_NODES: 2\n"
+    text = f"MAX_NNB: 5\nTICKS: {TICKS}\n{ring}{settings}"
     scenario = load_quietly(text, "", {"node": node}).scenario  # This skips the determinism check.
+    if node is CPP:
+        scenario = scenario._with_attributes()
+        object.__setattr__(scenario, "__class__", _WithOurRing)
     return scenario
 
 

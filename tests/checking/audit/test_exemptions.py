@@ -20,6 +20,7 @@ from tests.checking.audit.stores import WithBoundedDelay, WithoutCrashes
 
 import ringscope as rs
 from ringscope.checking.audit.blame import find_dirty_read, find_late_lists, sort_violations
+from ringscope.checking.audit.exemptions.key_risks import GivenUp
 from ringscope.checking.audit.exemptions.table import EXEMPTIONS, STORE_EXEMPTIONS, exemptions_of
 from ringscope.checking.audit.lost_state import find_excess_loss
 from ringscope.checking.audit.violation import Violation
@@ -463,3 +464,74 @@ def test_only_a_removed_live_member_is_taken_for_dead(parts, expected):
     group = evidence_of(*parts).group
     assert group.is_split == bool(expected)
     assert set(filter(group.is_taken_for_dead, range(1, 6))) == expected
+
+
+#: Peer 1 cannot reach the holder 2, and has removed everybody.
+ALONE = ["AT 30 CUT BETWEEN 1 AND 2", *(removed(60, peer, by=[1]) for peer in (2, 3, 4, 5))]
+NEW_PEER = ["AT 70 JOIN 6", listed(80, 6, by=[1])]
+
+
+@pytest.mark.parametrize(
+    ("parts", "expected"),
+    [
+        ([TEA, *ALONE, *NEW_PEER], 80),
+        ([TEA, *ALONE], None),
+        ([TEA, *ALONE[1:], *NEW_PEER], None),
+        ([TEA, *ALONE[:-1], *NEW_PEER], None),  # With peer 5, it has a quorum anyway.
+        ([TEA, *ALONE, "AT 65 FAIL 2", *NEW_PEER], None),
+        ([TEA, *ALONE, "AT 65 FAIL 2", "AT 70 RESTART 2 KEEP", *NEW_PEER], 80),
+        ([TEA, *ALONE, "AT 65 FAIL 2", "AT 71 RESTART 2 KEEP", *NEW_PEER], None),
+        ([TEA, *ALONE, "AT 65 FAIL 5", "AT 70 RESTART 5", listed(80, 5, by=[1])], 80),
+        ([TEA, *ALONE, "AT 65 FAIL 5", "AT 70 RESTART 5 KEEP", listed(80, 5, by=[1])], None),
+        ([operation(10, "read", outcome="failure", via=2), *ALONE, *NEW_PEER], 80),
+        ([timeout(10, via=2), *ALONE, *NEW_PEER], None),
+    ],
+)
+def test_a_peer_that_is_cut_off_from_a_key_may_form_a_second_quorum_with_an_empty_peer(
+    parts, expected
+):
+    assert since("second-quorum", wrong(100), *parts) == expected
+
+
+@pytest.mark.parametrize(("dropped", "expected"), [((1, 3, 4, 5), 42), ((1, 3, 4), None)])
+def test_a_holder_that_lists_no_member_may_take_its_key_along(dropped, expected):
+    removals = [removed(30, peer, by=[2]) for peer in dropped]
+    assert since("all-leaving", wrong(42), TEA, *removals, "AT 40 LEAVE 2") == expected
+
+
+@pytest.mark.parametrize(("holders", "expected"), [([1], 40), ([1, 5], None)])
+def test_a_lost_key_is_safe_again_once_a_write_quorum_has_its_newest_version(holders, expected):
+    copies = [CopyStored(60, peer, "tea", "green", (11, 10, 0), "disk") for peer in holders]
+    assert since("lost-replicas", wrong(100), TEA, *ALL_DOWN, copies) == expected
+
+
+@pytest.mark.parametrize(("disk", "expected"), [("KEEP", False), ("", True)])
+def test_a_version_has_vanished_unless_a_holder_returns_with_its_disk(disk, expected):
+    run = evidence_of(TEA, *ALL_DOWN, f"AT 50 RESTART 2 {disk}")
+    assert run.show(GivenUp(run.scenario, "tea")).copies.has_vanished == expected
+
+
+@pytest.mark.parametrize(("write", "expected"), [([], 40), (written(60, peers=[1]), None)])
+def test_a_students_key_stays_lost_until_it_is_written_again(write, expected):
+    assert since("lost-holders", wrong(100), TEA, *ALL_DOWN, write) == expected
+
+
+@pytest.mark.parametrize(("lost_by", "expected"), [(3, None), (2, 35)])
+def test_a_promise_about_delays_does_not_cover_lost_messages(lost_by, expected):
+    parts = "AT 30 DELAY 5", f"AT 35 CUT BETWEEN 1 AND {lost_by}"
+    assert since("silence", removal(50, 1, 2), *parts, node=WithBoundedDelay) == expected
+
+
+@pytest.mark.parametrize(
+    ("parts", "tick", "expected"),
+    [
+        (["AT 30 CUT BETWEEN 3 AND 4 UNTIL 40"], 29, None),
+        (["AT 30 CUT BETWEEN 3 AND 4 UNTIL 40"], 30, 30),
+        (["AT 30 CUT BETWEEN 3 AND 4 UNTIL 40"], 40 + 72, 30),
+        (["AT 30 CUT BETWEEN 3 AND 4 UNTIL 40"], 40 + 73, None),
+        (["AT 10 FAIL 2", "AT 100 RESTART 2"], 100 + 72, 100),
+        (["AT 10 FAIL 2", "AT 100 RESTART 2"], 100 + 73, None),
+    ],
+)
+def test_chance_explains_a_removal_only_within_the_time_to_recover(parts, tick, expected):
+    assert since("not-promised", removal(tick, 1, 2), *parts) == expected
