@@ -144,7 +144,7 @@ def test_links_in_the_manual_have_existing_targets(page: Path) -> None:
     text = without_code((ROOT / page).read_text("utf-8"))
     for target, anchor in re.findall(r"\]\(([^)#:]*)#?([^):]*)\)", text):
         found = (ROOT / page.parent / target).resolve() if target else ROOT / page
-        assert found.exists(), target
+        assert found.is_file(), target  # The built manual cannot show a folder.
         assert not anchor or anchor in anchors(found), f"{target}#{anchor}"
 
 
