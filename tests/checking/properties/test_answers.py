@@ -1,0 +1,176 @@
+"""Which answers count as checked, and which are reported as wrong."""
+
+import pytest
+from tests.checking.properties.scripts import check, events_of, node, store
+
+from ringscope.checking.properties.answers import AnswerTracker
+from ringscope.checking.properties.key_histories import KeyHistoryBuilder
+from ringscope.checking.properties.single_copy import REFUSED, Call, apply_call
+from ringscope.checking.properties.store import describe_quorum_gap
+from ringscope.checking.properties.wrong_answers import MAX_WRONG_ANSWERS, check_answers
+from ringscope.simulation.observed_run import EventDispatcher
+from ringscope.workloads.declared import DeclaredWorkload
+from ringscope.workloads.shipped import GCounter, LinKv
+
+REGISTER = node(workload=DeclaredWorkload(LinKv, ["read", "write", "cas"]))
+COUNTER = node(workload=DeclaredWorkload(GCounter, ["add", "read"]))
+
+
+@pytest.mark.parametrize(
+    ("before", "kind", "value", "outcome", "after"),
+    [
+        (None, "create", "a", "success", "a"),
+        ("a", "create", "b", "success", REFUSED),
+        ("a", "create", "b", "failure", "a"),
+        (None, "create", "a", "failure", REFUSED),
+        ("a", "read", "a", "success", "a"),
+        ("a", "read", "b", "success", REFUSED),
+        (None, "read", None, "failure", None),
+        ("a", "update", "b", "timeout", "b"),
+        (None, "update", "b", "success", REFUSED),
+        ("a", "delete", "a", "success", None),
+    ],
+)
+def test_single_copy_allows_only_the_outcomes_of_a_variable(before, kind, value, outcome, after):
+    assert apply_call(before, Call(1, 1, kind, value, 0, 1, outcome)) == after
+
+
+@pytest.mark.parametrize(
+    ("script", "checked"),
+    [
+        ("1-2 read k failure; 3-4 update k a failure; 5-6 create k a", 0),
+        ("1-2 create k a timeout; 3-4 read k a", 0),
+        ("1-2 create k a; 3-4 read j failure; 5-6 read k timeout", 0),
+        ("1-2 create k a; 3-4 read k a; 5-6 create k b failure; 7-8 delete k", 3),
+    ],
+)
+def test_only_answers_after_a_confirmed_write_of_their_key_count_as_checked(script, checked):
+    verdict = check("consistency", script).last
+    assert (verdict.standing, verdict.checked) == ("holds" if checked else "open", checked)
+    key = histories(script, store(), 100).keys[0]
+    assert (key.standing, key.checked) == (verdict.standing, checked)
+
+
+def test_first_wrong_answer_stays_the_violation_and_names_the_faults_of_its_time():
+    script = (
+        "1 begin PAUSE 1; 10 end; 10-12 create k a; 15 begin PAUSE 2; 16 end; "
+        "20-22 read k failure via 3; 30-32 read j a"
+    )
+    checked = check("consistency", script)
+    assert (checked.violated_at, checked.subject) == (22, ("wrong-answer", "k", (3,), 2))
+    assert checked.last.text.endswith(". PAUSE 2 was active during that time.")
+    assert [(m.why, m.key, m.transaction) for m in checked.marks] == [("operation=2", "k", 2)]
+
+
+@pytest.mark.parametrize(
+    ("read", "write", "may_miss"), [(2, 3, False), (1, 4, False), (1, 3, True), (3, 2, True)]
+)
+def test_quorums_of_four_replicas_must_overlap_for_reads_and_for_writes(read, write, may_miss):
+    settings = f"REPLICAS: 4\nREAD_QUORUM: {read}\nWRITE_QUORUM: {write}"
+    assert bool(describe_quorum_gap(store(peers=4, settings=settings))) == may_miss
+
+
+def calls_of(*steps):
+    """Return a call for each (kind, value, outcome). Call n lasts from tick 10 n to 10 n + 2."""
+    return [
+        Call(number, 1, kind, value, 10 * number, 10 * number + 2, outcome)
+        for number, (kind, value, outcome) in enumerate(steps, start=1)
+    ]
+
+
+CREATE = ("create", "a", "success")
+READ = ("read", "a", "success")
+MISS = ("read", None, "failure")
+
+
+def test_each_wrong_answer_is_found_with_the_calls_that_it_contradicts():
+    calls = calls_of(CREATE, MISS, READ, ("read", "b", "success"), ("read", None, "timeout"))
+    answers = check_answers(calls)
+    found = {number: (wrong.others, wrong.found_at) for number, wrong in answers.wrong.items()}
+    assert (found, answers.unchecked) == ({2: ([calls[0]], 22), 4: ([], 42)}, None)
+    assert list(map(answers.is_right, calls)) == [True, False, True, False, False]
+    assert check_answers(calls, [answers.wrong[2]]) == answers
+
+
+def test_answers_after_too_many_wrong_ones_are_unchecked():
+    calls = calls_of(CREATE, *[MISS] * MAX_WRONG_ANSWERS, READ, MISS, READ)
+    answers = check_answers(calls)
+    assert (len(answers.wrong), answers.unchecked) == (MAX_WRONG_ANSWERS, calls[-2].ended)
+    assert list(map(answers.is_right, calls[-3:])) == [True, False, False]
+
+
+@pytest.mark.parametrize(
+    ("steps", "contradiction"),
+    [
+        ([READ], "no client had written that value."),
+        ([("delete", None, "success")], "no client had created the key."),
+        ([CREATE, MISS], "'a' had been confirmed at tick 12."),
+        ([CREATE, CREATE], "the key existed. 'a' had been confirmed at tick 12."),
+        ([CREATE, ("delete", None, "success"), READ], "a delete had been confirmed at tick 22."),
+        ([("create", "a", "timeout"), READ, MISS], "a client had read 'a' at tick 22."),
+        ([("update", "a", "failure"), READ], "the update with 'a' was refused at tick 12."),
+    ],
+)
+def test_wrong_answer_says_what_it_contradicts(steps, contradiction):
+    [wrong] = check_answers(calls_of(*steps)).wrong.values()
+    assert wrong.describe("'") == f"That is wrong: {contradiction}"
+
+
+# --- workloads ------------------------------------------------------------------------------------
+
+REGISTER_SCRIPT = "10-12 write 1; 20-22 read = 1; 30-32 read = 2 via 3; 40-42 read = 3"
+
+
+def test_first_answer_that_the_workload_forbids_stays_the_violation():
+    checked = check("consistency", REGISTER_SCRIPT, REGISTER)
+    assert checked.statuses == {0: "unchecked", 22: "holds", 32: "violated"}
+    assert (checked.subject, checked.last.checked) == (("wrong-answer", "object", (3,), 3), 2)
+
+
+@pytest.mark.parametrize(
+    ("script", "status"),
+    [
+        ("31-32 read = 0 via 2", "unchecked"),
+        ("33-34 read = 0 via 2", "violated"),
+        ("33-34 read = 5 via 2", "holds"),
+        ("20 begin PAUSE 3; 60-61 read = 0 via 2", "unchecked"),
+        ("20 crash 3; 60-61 read = 0 via 2", "unchecked"),
+        ("20 crash 3; 50 start 3; 69-70 read = 0 via 2", "unchecked"),
+        ("20 begin DELAY 5; 45 end; 69-70 read = 0 via 2", "unchecked"),
+        ("20 begin DELAY 5; 45 end; 71-72 read = 0 via 2", "violated"),
+    ],
+)
+def test_convergent_read_must_show_a_write_after_the_fault_free_recovery_time(script, status):
+    script = f"10-12 add 5; {script}"
+    assert check("consistency", script, COUNTER).status == status
+    tracker = AnswerTracker(COUNTER)
+    EventDispatcher([tracker]).dispatch(events_of(script, COUNTER))
+    assert bool(tracker.objects["object"].mistakes) == (status == "violated")
+
+
+def histories(script, scenario, tick):
+    builder = KeyHistoryBuilder(scenario)
+    EventDispatcher([builder]).dispatch(events_of(script, scenario))
+    return builder.histories(None, tick)
+
+
+@pytest.mark.parametrize(
+    "scenario", [pytest.param(REGISTER, id="workload"), pytest.param(store(), id="store")]
+)
+@pytest.mark.parametrize(
+    ("tick", "expected"),
+    [
+        (10, []),
+        (22, [(2, "open", None, [], 0)]),
+        (23, [(2, "holds", None, [], 1)]),
+        (32, [(3, "holds", None, [], 1)]),
+        (33, [(3, "violated", 32, [3], None)]),
+        (43, [(4, "violated", 32, [3, 4], None)]),
+    ],
+)
+def test_history_of_a_key_shows_only_what_was_known_before_a_tick(scenario, tick, expected):
+    script = "10-12 create k 1; 20-22 read k 1; 30-32 read k 2; 40-42 read k 3"
+    if scenario is REGISTER:
+        script = REGISTER_SCRIPT
+    keys = histories(script, scenario, tick).keys
+    assert [(k.operations, k.standing, k.since, list(k.wrong), k.checked) for k in keys] == expected
