@@ -374,3 +374,27 @@ def test_rules_9_need_a_quorum_with_complete_data_even_beside_a_newcomer(rules, 
     peer.roster.thinned = 50
     peer.restart_with(NEWCOMER)
     assert peer.hand_over.outage_wait() == wait
+
+
+@pytest.mark.parametrize(("view", "answers"), [(None, True), (GroupView(), False)])
+def test_rules_6_let_a_late_peer_confirm_writes_but_answer_only_for_keys_that_it_has(view, answers):
+    peer = Peer(6, ring(1, 2, 3), view)
+    reply = 9, Reply(2, NEW, None)
+    assert (reply in peer.turn(200, (9, query("read")))) == answers
+    sent = peer.turn(201, (9, query("read")), (8, WriteRequest(1, "k", OLD_COPY, "create")))
+    assert sent[:2] == [(8, Reply(1, OLD, OLD_COPY)), (9, Reply(2, NEW, OLD_COPY))]
+
+
+def test_rules_6_send_a_write_to_its_first_replicas_even_after_the_ring_has_changed():
+    peer = Peer(6, ring(1, 2, 3))
+    peer.node.start_operation(20, query("create"), "v", peer.members, 2)
+    writes = peer.turn(22, (2, Reply(2, NEW, None)), (3, Reply(2, NEW, None)))
+    peer.members = ring(1, 2, 4)
+    assert [to for to, _ in writes] == [1, 2, 3]
+    assert [sent for sent in peer.turn(25) if type(sent[1]) is WriteRequest] == writes
+
+
+def test_rules_8_ask_nobody_before_the_store_is_founded():
+    peer = Peer(8, ring(1, 2), disk(1, 2))
+    peer.roster.is_founded = False
+    assert (peer.turn(200), peer.due) == ([], 201)

@@ -282,3 +282,11 @@ def test_coverage_counts_lines_and_conditions_and_lists_unreached_lines_first():
     assert [*found.describe(1)] == [*report[:2], "  and 1 more"]
     assert [*CodeCoverage(2, 2).describe()] == ["Lines reached: 2 of 2."]
     assert [*CodeCoverage().describe()] == []
+
+
+def test_condition_that_was_never_reached_is_not_also_always_false():
+    assert gaps("""
+        class N(rs.Node):
+            def start(self):
+                if self.id > 9 and self.now: pass
+    """) == [("always-false", "self.id > 9")]

@@ -248,3 +248,25 @@ def test_only_data_that_is_read_in_or_beside_the_folder_of_the_node_is_collected
     assert open is before
     assert [*folder.sources().data] == ["app/x", "beside/y"]
     assert tmp_path / "top/app/x" in watched
+
+
+@pytest.mark.parametrize(
+    ("default", "content", "given", "are_misread"),
+    [
+        ("cp1252", "é".encode(), None, [True]),
+        ("cp1252", "é".encode("cp1252"), None, [False]),
+        ("cp1252", b"e", None, []),
+        ("cp1252", "é".encode(), "utf-8", []),
+        ("UTF-8", "é".encode(), None, []),
+    ],
+)
+def test_non_ascii_data_without_an_encoding_is_doubtful_unless_the_default_is_utf_8(
+    tmp_path, monkeypatch, default, content, given, are_misread
+):
+    monkeypatch.setattr("locale.getpreferredencoding", lambda _: default)
+    write(tmp_path, {"m.py": ""})
+    (tmp_path / "data").write_bytes(content)
+    folder = NodeFolder(tmp_path / "m.py", read_source, set(), 1000)
+    with pytest.raises(MoreFiles), folder.watching():
+        open(tmp_path / "data", encoding=given).close()
+    assert [is_misread for _, is_misread in folder.find_default_encodings()] == are_misread

@@ -15,10 +15,20 @@ import pytest
 
 from ringscope.events import NodePrinted
 from ringscope.peers.python import printing
-from ringscope.peers.python.inspection.complaints import outside_complaint, sharing_complaint
-from ringscope.peers.python.inspection.containers import Label, Namespace, mutable_parts_of
+from ringscope.peers.python.inspection.complaints import (
+    class_state_warnings,
+    outside_complaint,
+    sharing_complaint,
+)
+from ringscope.peers.python.inspection.containers import (
+    Label,
+    LibraryNamespace,
+    Namespace,
+    mutable_parts_of,
+)
 from ringscope.peers.python.inspection.outside import OutsideCall, only_prints
 from ringscope.peers.python.inspection.own_code import is_own, library_of
+from ringscope.peers.python.inspection.shared import SharedState
 from ringscope.peers.python.inspection.tracing import silence, tracing
 
 
@@ -260,3 +270,47 @@ def test_printed_text_is_cut_only_above_the_limit(monkeypatch, terminal, text, l
         print("ab", text, sep="\n", flush=True)
     assert events[0] == NodePrinted(7, 2, "ab")
     assert [event.text.split()[0] for event in events] == lines
+
+
+@pytest.mark.parametrize(
+    ("change", "names"),
+    [
+        ("Mine.tick.__defaults__[1].append(1)", ["the default of seen in tick"]),
+        ("Mine.tick.__kwdefaults__['votes'][1] = 1", ["the default of votes in tick"]),
+        ("Mine.tick.calls = 1", ["tick.calls"]),
+        ("Mine.term = 1", ["Mine.term"]),
+        ("BOX.items[0].append(1)", ["BOX.items"]),
+        ("BOX = None", ["BOX"]),
+        ("Mine.remember(1)", []),
+    ],
+)
+def test_changed_shared_object_is_named_and_gets_a_warning_if_it_is_in_the_class(
+    load, change, names
+):
+    body = SHARING + "    remember = __import__('functools').cache(lambda self: 0)"
+    code = load(body, "from types import SimpleNamespace\nBOX = SimpleNamespace(items=([],))")
+    exec(change, vars(sys.modules[code.reference]))
+    changed = code.shared.changed()
+    assert [found.label_of_change(code.shared.initial[found]).name for found in changed] == names
+    assert len([*class_state_warnings(code, changed)]) == names.count("Mine.term")
+
+
+def test_class_of_a_notebook_shares_only_the_globals_that_it_uses():
+    names = {"__name__": "notebook", "used": 1, "unused": 1}
+    exec("class Mine:\n def tick(self): return used", names)
+    shared = SharedState(names["Mine"])
+    names["unused"] = 2
+    assert shared.changed() == []
+    names["used"] = 2
+    shared.reset(shared.changed())
+    assert (names["used"], names["unused"]) == (1, 2)
+
+
+def test_functions_and_modules_that_a_library_adds_are_no_shared_state():
+    namespace = LibraryNamespace({"function": print, "module": sys, "value": 1}, Label("library"))
+    assert namespace.read() == {"value": 1}
+
+
+def test_functions_that_run_at_import_are_recorded(load):
+    code = load("def tick(self): pass", "def setup(): pass\nsetup()")
+    assert {line for file, line in code.entered_at_import if file == "mine.py"} == {4}

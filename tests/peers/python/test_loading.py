@@ -351,3 +351,28 @@ def test_fingerprint_loses_only_default_assumptions_that_are_not_kept():
 def test_function_is_matched_with_its_source_by_line_names_and_operators(source, is_origin):
     function = cell("def f(a): return a.x + 1")["f"]
     assert is_compiled_from(function.__code__, source) == is_origin
+
+
+def test_only_the_requested_version_of_a_node_with_helpers_is_found(tmp_path):
+    save(tmp_path / "helper.py", "")
+    reference = files.load_node(save(tmp_path / "mine.py", NODE + "import helper")).reference
+    LOADED.clear()
+    os.environ["RINGSCOPE_NODES"] = str(tmp_path)
+    assert files.find_node(reference).reference == reference
+    for digit in "0f":
+        with pytest.raises(rs.ScenarioError, match="has changed"):
+            files.find_node("mine@" + digit * 12)
+
+
+def test_module_that_only_a_handler_imports_by_a_computed_name_belongs_to_the_node(tmp_path):
+    save(tmp_path / "late.py", "")
+    source = "import ringscope as rs\n" + CLASS + "def start(self): __import__('la' + 'te')"
+    assert files.load_node(save(tmp_path / "m.py", source)).sources.names == {"late": "late"}
+
+
+@pytest.mark.parametrize(("edit", "is_guarded"), [("< 5", True), ("> 5", False)])
+def test_loop_in_a_class_is_guarded_unless_its_source_has_changed(tmp_path, edit, is_guarded):
+    source = CLASS + "def tick(self):\n  while self.now < 5: pass"
+    path = save(tmp_path / "cell.py", source.replace("< 5", edit))
+    frozen = freeze(cell(compile(source, str(path), "exec"))["Mine"])[0]
+    assert ("RuntimeError" in frozen.tick.__code__.co_names) == is_guarded

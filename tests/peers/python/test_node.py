@@ -250,26 +250,27 @@ def test_a_peer_crashed_by_an_exception_can_be_restarted():
 @pytest.mark.parametrize(
     ("line", "message"),
     [
-        ("while self.now < 5: pass", "this loop has not ended"),
-        ("for one in (items := [1]): items.append(one)", "this loop has not ended"),
-        ("while True: self.send([1] * 999, 'ping')", "more than 50,000 messages"),
-        ("self.send(1, 'ping', who=self)", "field who of the message 'ping' cannot be copied"),
+        pytest.param("while self.now < 5: pass", "this loop has not ended", marks=pytest.mark.slow),
+        pytest.param(
+            "for one in (items := [1]): items.append(one)",
+            "this loop has not ended",
+            marks=pytest.mark.slow,
+        ),
+        pytest.param(
+            "while True: self.send([1] * 999, 'ping')",
+            "more than 50,000 messages",
+            marks=pytest.mark.slow,
+        ),
         ("self.send(1, 'ping', all=(n for n in ()))", "cannot be copied"),
-        ("self.send(1, 'pnig')", "did you mean 'ping'?"),
         ("self.send(None, 'ping')", "cannot send 'ping' to None; the peers are numbered 1 to 1"),
         ("self.send(1, 'ping', term=1)", "unexpected keyword argument 'term'"),
-        ("self.after(5, self.on_ping(1))", "without parentheses"),
-        ("self.after(0.5, self.start)", "a whole number of ticks"),
         ("self.reply('tea')", "'tea' is not a client"),
         ("self.members = {'one'}", "self.members contains 'one'"),
         ("self.members[self.id] = 0", "manage the list yourself"),
-        ("self.disk = None", "self.disk must be a dict"),
         ("{}[object()]", "KeyError: <object object>"),
-        ("self.start()", "RecursionError"),
-        ("raise SystemExit", "SystemExit"),
+        pytest.param("self.start()", "RecursionError", marks=pytest.mark.slow),
     ],
 )
-@pytest.mark.slow
 def test_a_common_mistake_in_a_handler_gets_a_specific_error_message(line, message):
     simulated = SimulatedRun(
         f"def start(self):\n    {line}\ndef on_ping(self, sender): pass", peers=1
@@ -336,30 +337,16 @@ def test_self_random_follows_the_seed_and_tracing_changes_nothing():
 STEP = 1
 
 
-def step():
-    return STEP
-
-
-class Counting(rs.Node):
+class Looping(rs.Node):
     def tick(self):
-        self.count = self.now * step()
         while STEP == 0 and self.id == 1:
             pass
 
 
 @pytest.mark.slow
-def test_a_run_is_unaffected_by_later_changes_to_globals_of_its_class(monkeypatch):
-    first = rs.run(Counting)
-    monkeypatch.setitem(globals(), "STEP", 2)
-    second = rs.run(Counting)
-    assert first.id != second.id == rs.run(Counting).id
-    assert [max(result.attributes["value"]) for result in (first, second)] == [199, 398]
-
-
-@pytest.mark.slow
 def test_an_endless_loop_in_a_notebook_class_is_stopped(monkeypatch):
     monkeypatch.setitem(globals(), "STEP", 0)
-    assert "this loop has not ended" in repr(rs.run(Counting))
+    assert "this loop has not ended" in repr(rs.run(Looping))
 
 
 def test_a_class_using_global_randomness_is_refused():

@@ -526,3 +526,18 @@ def test_look_works_on_copies_of_nested_containers(started):
     host.node.votes = host.node.disk["votes"] = [[]]
     assert view_of(host).label == ["[1]"]
     assert host.node.votes == [[]]
+
+
+def test_crash_point_of_another_peer_interrupts_nothing(started):
+    host = started("def on_ping(self, sender): self.send(2, 'ping')")
+    host.crash_points = {2: lambda peer, kind, targets: []}
+    host.turn(1, "ping")
+    assert (len(host.sent), host.interruptions, host.errors) == (1, [], [])
+
+
+def test_exception_before_a_crash_point_is_an_ordinary_error(started):
+    host = started("def on_ping(self, sender): self.send(1 / 0, 'ping')")
+    host.crash_points = {1: lambda peer, kind, targets: []}
+    host.turn(1, "ping")
+    assert [failed.error for failed in host.errors] == ["ZeroDivisionError: division by zero"]
+    assert host.interruptions == []

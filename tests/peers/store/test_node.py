@@ -408,3 +408,84 @@ def test_case_10_returns_a_value_that_only_one_replica_has(store, ends) -> None:
     newer = Reply(1, READ.version, Copy((45, 3, 7), "value"), KNOWN)
     bench.turn(52, (REPLICAS[0], newer), (REPLICAS[1], Reply(1, READ.version, OLDER, KNOWN)))
     assert outcomes(bench) == ends
+
+
+def test_an_offered_copy_moves_to_a_replica_and_is_dropped_once_all_replicas_confirm() -> None:
+    outsider = Bench(next(peer for peer in RING.members if peer not in REPLICAS))
+    replicas = [Bench(peer) for peer in REPLICAS]
+    outsider.node.restore_from_disk(50, {KEY: COPY})
+    outsider.turn(50)
+    assert not outsider.node.is_idle
+    for now in 51, 53:  # The replicas get the offer, and then the copy.
+        for replica in replicas:
+            replica.turn(now, (outsider.peer, dict(outsider.sent)[replica.peer]))
+        outsider.turn(now + 1, *((each.peer, each.sent[0][1]) for each in replicas))
+    for replica in replicas:
+        assert replica.events == [
+            CopyStored(53, replica.peer, KEY, "value", COPY.version, "stabilisation")
+        ]
+    assert outsider.events == [CopyDropped(54, outsider.peer, KEY)]
+    assert outsider.node.is_idle
+
+
+def test_a_leaving_peer_may_say_goodbye_once_the_new_replicas_have_its_copy() -> None:
+    bench = Bench(REPLICAS[0])
+    bench.node.restore_from_disk(50, {KEY: COPY})
+    assert bench.node.may_say_goodbye
+    bench.node.leave(50, 90)
+    bench.turn(50)
+    assert (bench.node.may_say_goodbye, bench.node.is_idle) == (False, False)
+    replies = []
+    for peer, transfer in bench.sent:
+        heir = Bench(peer)
+        heir.turn(51, (bench.peer, transfer))
+        assert (heir.node.copies, heir.node.stabiliser.round) == ({KEY: COPY}, 51)
+        replies.append((peer, heir.sent[0][1]))
+    assert bench.turn(52, *replies) == NEVER
+    assert (bench.node.may_say_goodbye, bench.node.is_idle) == (True, True)
+
+
+@pytest.mark.parametrize(("wait", "is_answered"), [(RESEND_TICKS - 1, True), (RESEND_TICKS, False)])
+def test_a_query_during_a_hand_over_is_answered_afterwards_unless_it_is_resent_by_then(
+    wait: int, is_answered: bool
+) -> None:
+    bench = Bench(REPLICAS[0], is_late=True)
+    bench.turn(51, (9, CREATE))
+    replies = []
+    for peer, request in bench.sent:
+        other = Bench(peer)
+        other.turn(52, (bench.peer, request))
+        replies.append((peer, other.sent[0][1]))
+    bench.turn(52)
+    bench.turn(51 + wait, *replies)
+    assert (9 in dict(bench.sent)) == is_answered
+
+
+def test_queries_of_one_tick_are_answered_in_the_order_of_their_versions() -> None:
+    bench = Bench(REPLICAS[0])
+    older = QueryRequest("create", 2, KEY, "older", (49, 2, 8), REPLICAS, 60)
+    bench.turn(51, (9, CREATE), (8, older))
+    assert bench.sent == [(8, Reply(2, older.version, None, KNOWN, is_promise=True))]
+
+
+def test_writes_of_one_tick_are_stored_in_the_order_of_their_versions() -> None:
+    bench = Bench(REPLICAS[0])
+    older = WriteRequest(2, KEY, Copy((49, 2, 8), "older"), "update")
+    bench.turn(53, (9, WRITE), (8, older))
+    stored = [event.value for event in bench.events if isinstance(event, CopyStored)]
+    assert stored == ["older", "value"]
+
+
+def test_a_relay_is_forwarded_and_its_request_is_answered_both_directly_and_back() -> None:
+    first, second, third = REPLICAS
+    bench = Bench(first, is_late=True)
+    bench.turn(51)
+    relay = Relay(first, second, dict(bench.sent)[second])
+    forwarder, target = Bench(third), Bench(second)
+    forwarder.turn(52, (first, relay))
+    assert forwarder.sent == [(second, relay)]
+    target.turn(53, (third, relay))
+    reply = target.sent[0][1]
+    assert target.sent == [(first, reply), (third, Relay(second, first, reply))]
+    bench.turn(55, (third, Relay(second, first, reply)))
+    assert bench.node.hand_over.awaited(KEY) == [third]
