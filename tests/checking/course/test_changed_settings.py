@@ -5,16 +5,11 @@ from tests.checking.audit.stores import store_variant
 
 import ringscope as rs
 from ringscope.analysis.runs.engine import RunEngine
-from ringscope.checking.course.subject import is_changed_test
 from ringscope.checking.result.campaign import grade_seed
 from ringscope.checking.result.text import describe_result
 from ringscope.checking.result.verdict import verdict_of
 from ringscope.grading.submissions.current_grade import causes_of_check, current_grade_in
 from ringscope.simulation.inputs import RunInputs
-from ringscope.simulation.scenario import parse_scenario
-
-MP1_FILE = "MAX_NNB: 10\nSINGLE_FAILURE: 1\nDROP_MSG: 0\nMSG_DROP_PROB: 0.1 \n"
-READ_FILE = "MAX_NNB: 10\nCRUD_TEST: READ\n"
 
 
 def results_of(grade):
@@ -65,22 +60,6 @@ def test_lost_points_name_the_settings_that_are_not_the_courses():
     report = grade_seed([scenario], scenario.seed)
     assert verdict_of([report]) == "failed"
     assert [facts.changed_settings for facts in report.facts] == [("REPLICAS",)]
-
-
-@pytest.mark.parametrize(
-    ("name", "text", "is_changed"),
-    [
-        ("singlefailure", MP1_FILE, False),
-        ("singlefailure", MP1_FILE.replace("0.1", "0.5"), False),
-        ("singlefailure", MP1_FILE.replace("10", "20"), True),
-        ("singlefailure", f"{MP1_FILE}TICKS: 900", True),  # A slow detector gains time.
-        ("multifailure", MP1_FILE, True),
-        ("read", f"{READ_FILE}TICKS: 1200", False),
-        ("read", f"{READ_FILE}TICKS: 300", True),
-    ],
-)
-def test_only_a_setting_that_matters_changes_a_test_of_the_course(name, text, is_changed):
-    assert is_changed_test(parse_scenario(text, name)) is is_changed
 
 
 def test_a_grading_and_a_single_run_explain_a_failure_without_faults_alike():

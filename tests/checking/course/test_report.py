@@ -1,8 +1,6 @@
 """Intervals for the rate of runs that pass a check."""
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from ringscope.checking.course.report import wilson_interval
 
@@ -25,12 +23,11 @@ def test_wilson_intervals_equal_published_values(
     assert wilson_interval(passed, total) == pytest.approx((low, high), abs=5e-5)
 
 
-@pytest.mark.slow
-@given(st.integers(1, 10_000), st.data())
-def test_the_interval_contains_the_rate_of_the_sample(total: int, data: st.DataObject) -> None:
-    passed = data.draw(st.integers(0, total))
-    low, high = wilson_interval(passed, total)
-    assert 0 <= low <= passed / total <= high <= 1
+@pytest.mark.parametrize("total", [1, 2, 7, 100, 10_000])
+def test_the_interval_contains_the_rate_of_the_sample(total: int) -> None:
+    for passed in 0, 1, total // 2, total - 1, total:
+        low, high = wilson_interval(passed, total)
+        assert 0 <= low <= passed / total <= high <= 1
 
 
 @pytest.mark.parametrize(("passed", "total"), [(-1, 5), (6, 5)])

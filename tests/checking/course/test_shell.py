@@ -1,10 +1,9 @@
 """The official rubrics' tools return what the Unix tools print."""
 
 from collections.abc import Iterable
+from itertools import product
 
 import pytest
-from hypothesis import given
-from hypothesis import strategies as st
 
 from ringscope.checking.course import shell
 from ringscope.checking.course.debug_log import LogLine
@@ -180,19 +179,11 @@ def test_an_inverted_grep_that_fails_prints_nothing() -> None:
     assert not grep_unquoted_inverted("a b")("c")
 
 
-words = st.text("ab-. ", max_size=4)
-
-
-@given(st.lists(words), st.lists(st.text("ab-. ", max_size=12)))
-@pytest.mark.slow
-def test_counting_many_words_gives_the_same_numbers_as_grep(
-    patterns: list[str], lines: list[str]
-) -> None:
-    one_by_one = count_matches(patterns, lines)
-    assert one_by_one == {word: sum(map(grep(word), lines)) for word in patterns}
-    with pytest.MonkeyPatch.context() as patch:
-        patch.setattr(shell, "MANY_COMPARISONS", -1)
-        assert count_matches(patterns, lines) == one_by_one
+@pytest.mark.parametrize("many", [-1, 10**9])
+def test_counting_many_words_gives_the_same_numbers_as_grep(monkeypatch, many: int) -> None:
+    monkeypatch.setattr(shell, "MANY_COMPARISONS", many)
+    texts = ["".join(letters) for size in range(4) for letters in product("ab-. ", repeat=size)]
+    assert count_matches(texts, texts) == {word: sum(map(grep(word), texts)) for word in texts}
 
 
 @pytest.mark.parametrize("many", [0, 1000])

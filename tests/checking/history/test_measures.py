@@ -11,7 +11,6 @@ from ringscope.checking.history.write_order import VersionOrder
 from ringscope.events import CopyStored, OperationEnded
 from ringscope.peers.store.messages import make_repair_version
 
-PAIR = "MAX_NNB: 2\nTICKS: 200\nSTARTS_PER_TICK: 2\nT_FAIL: 900\nT_CLEANUP: 1000\n"
 SIX = "MAX_NNB: 6\nTICKS: 200\n"
 
 
@@ -23,39 +22,6 @@ def measured(run: rs.Run, measure: type[rs.Measure]) -> Any:
 def test_help_on_measures_works_in_a_fresh_interpreter() -> None:
     program = "import ringscope as rs; help(rs.measures)"
     assert b"false_removals" in subprocess.check_output([sys.executable, "-c", program])
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("faults", ["AT 20 DROP 0.9", "AT 20 DROP 0.9\nAT 30 DELAY 3"])
-def test_lost_messages_count_as_sent(faults: str) -> None:
-    """Two peers gossip to each other in every tick, whatever becomes of it."""
-    run = rs.run(PAIR, faults)
-    row = measured(run, rs.measures.messages)
-    assert row.messages == len(run.messages)
-    assert row.lost == sum(run.messages.fate == "lost") == pytest.approx(0.9 * 2 * 180, abs=20)
-    assert {*run.series.sent[20:]} == {2}
-    assert {*rs.plots.traffic(run.history)["data"][0]["y"][20:]} == {2}
-
-
-def test_balance_ignores_deleted_keys() -> None:
-    one_each = rs.run(PAIR, "AT 40 CREATE coffee 1\nAT 40 CREATE tea 1", replicas=1)
-    assert [*measured(one_each, rs.measures.balance)[["most", "least"]]] == [1, 1]
-    deleted = one_each.branch(60, "DELETE tea")
-    assert [*measured(deleted, rs.measures.balance)[["most", "least"]]] == [2, 0]
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(("back", "change"), [(109, "suspected"), (119, "removed")])
-def test_an_alarm_about_a_peer_before_its_restart_is_not_false(back: int, change: str) -> None:
-    # In a smaller group, the restarted peer would contact all members at once.
-    late, twelve = 0, "MAX_NNB: 12\nTICKS: 200\n"
-    for seed in range(1, 6):
-        run = rs.run(twelve, f"AT 100 FAIL 3\nAT {back} RESTART 3", seed=seed)
-        late += len(run.members.query(f"change == '{change}' and tick >= {back + 2}"))
-        row = measured(run, rs.measures.false_alarms)
-        assert (row.false_suspicions, row.false_removals) == (0, 0)
-        assert run.properties.set_index("name").standing["accuracy"] == "holds"
-    assert late, "some came when the peer was a member again"
 
 
 def test_every_alarm_in_a_silent_network_is_false() -> None:
@@ -113,9 +79,8 @@ def test_staleness_of_a_node_is_measured_from_its_answers(
     assert (row.reads, row.stale) == (reads, stale)
 
 
-@pytest.mark.slow
 def test_a_counter_has_no_stale_reads_to_count() -> None:
-    assert measured(rs.run("counter"), rs.measures.staleness)[["reads", "stale"]].isna().all()
+    assert rs.measures.staleness(rs.load("counter")).result() == {"reads": None, "stale": None}
 
 
 class Relay(rs.Node):

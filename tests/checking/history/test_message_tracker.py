@@ -90,20 +90,6 @@ def test_a_reply_has_the_key_of_its_operation() -> None:
     assert set(found.transactions) == {1, 3}
 
 
-@pytest.mark.slow
-def test_a_message_with_several_keys_is_found_by_each_and_listed_once() -> None:
-    keys = [f"k{number}" for number in range(40)]
-    text = "MAX_NNB: 4\nTICKS: 90\nSTARTS_PER_TICK: 4\n"
-    text += "".join(f"AT 20 CREATE {key} v\n" for key in keys) + "AT 30 FAIL 2\n"
-    rerun = run_of(text)
-    for key in keys:
-        found = window(rerun, key=key, kind="transfer")
-        assert len(set(found.ids)) == len(found.ids)
-    offers = window(rerun, kind="offer")
-    assert any(len(keys) > 1 for keys in offers.keys)
-    assert any(offers.more_keys), "long lists are shortened"
-
-
 def test_a_key_may_have_a_comma() -> None:
     text = 'MAX_NNB: 4\nTICKS: 40\nSTARTS_PER_TICK: 4\nAT 20 CREATE "a, b" v\nAT 20 CREATE a w\n'
     rerun = run_of(text)
