@@ -69,8 +69,9 @@ def grade(
         A table with one row per scenario, seed and check, with the points and the reason. The
         column `subject` names the code that ran. The table's attribute `has_passed` is true only
         if all runs have passed. A check that does not apply has None in the column `passed`. The
-        points for expectations are in a row of their own, `NAME.points`. The attribute `suite` has
-        the results by test and store, with the same fields as `ringscope grade --json`.
+        points for expectations are in a row of their own, `NAME.points`. An undecided run gets the
+        row `NAME.verdict`, so `passed.all()` is false for it. The attribute `suite` has the results
+        by test and store, with the same fields as `ringscope grade --json`.
 
     Raises:
         ScenarioError: If a scenario or a seed is invalid.

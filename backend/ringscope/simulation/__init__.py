@@ -8,4 +8,8 @@ reaches the peers' code only through a `Host` (see `hosts`). `rerun` recomputes 
 `snapshot` describes one tick for the dashboard.
 
 To advance a run step by step, with its history and grade, use `analysis.runs.engine.RunEngine`.
+
+The course's program crashes or hangs with fewer than 7 or more than 165 peers. It prints addresses
+above 127 as negative numbers, and rounds the probability of loss down to a whole percent. We copy
+none of these flaws.
 """

@@ -3,7 +3,7 @@
 There is one probe at the start of each function, two on each operand of a condition, and one at
 every other point that control can reach in several ways. That is enough to tell which statements
 were executed. Probes add no lines, variables or Python frames, so tracebacks and `locals()` do not
-change.
+change. If a statement raises an exception, the next one may wrongly count as executed.
 """
 
 import ast
