@@ -44,7 +44,7 @@ signal.signal(signal.SIGINT, signal.default_int_handler)
 
 BENCHMARKS = ("tests/benchmarks/", "tests/cli/test_bench.py")
 #: All tests in these places are marked as slow, unless they are `WORTH_THE_WAIT`.
-SLOW_BY_PATH = ("tests/browser/", "tests/peers/cpp/", *BENCHMARKS)
+SLOW_BY_PATH = ("tests/browser/", *BENCHMARKS)
 #: What the tests in these places need and Windows lacks; it cannot even import some of them.  A
 #: single test says so with `@pytest.mark.posix("what it needs")`.
 POSIX_BY_PATH = {

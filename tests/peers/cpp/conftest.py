@@ -6,7 +6,9 @@ from pathlib import Path
 
 import pytest
 
+from ringscope.peers.cpp import editions
 from ringscope.peers.python.loading.code import LOADED
+from ringscope.peers.python.loading.sources import NodeSources
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario.with_node import node_code, parse_with_node
 
@@ -15,7 +17,10 @@ READ = 'void MP2Node::clientRead(string key) { ask(READ, key, ""); }'
 
 
 @pytest.fixture(autouse=True)
-def compiler() -> None:
+def compiler(request: pytest.FixtureRequest) -> None:
+    """Skip a test if there is no compiler. The quick tests of this folder need none."""
+    if request.path.parent == SOLUTION.parent and not request.node.get_closest_marker("slow"):
+        return
     if not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
 
@@ -25,6 +30,17 @@ def forget_runaways() -> None:
     """Tests share loaded solutions, and one that has run away would be examined no more."""
     for code in LOADED.values():
         vars(code).pop("has_run_away", None)
+
+
+@pytest.fixture
+def publish(tmp_path: Path, monkeypatch):
+    """A function that replaces the known editions of the course's framework."""
+
+    def publish(**texts_by_edition: dict[str, str]) -> None:
+        (table := tmp_path / "editions.txt").write_text(editions.format_editions(texts_by_edition))
+        monkeypatch.setattr(editions, "_TABLE", table)
+
+    return publish
 
 
 def each_host(names: Iterable[str]) -> list:
@@ -51,6 +67,11 @@ def faulty(tmp_path_factory: pytest.TempPathFactory) -> Path:
     """The solution in which the key of a read chooses a mistake."""
     mistakes = SOLUTION.with_name("mistakes.inc").read_text("utf-8")
     return edited(tmp_path_factory.mktemp("cpp") / "faulty", old=READ, new=mistakes)
+
+
+def sources_of(files: dict[str, str]) -> NodeSources:
+    """Return a solution that has only `files`. The first one is its main file."""
+    return NodeSources(next(iter(files)), files)
 
 
 def scenario_of(folder: Path, timeline: str = "", ticks: int = 80, peers: int = 5):

@@ -8,25 +8,12 @@ import pytest
 from tests.peers.cpp.conftest import READ, SOLUTION, edited, line_of
 
 from ringscope.peers.cpp import jobs
-from ringscope.peers.cpp.compiler import find_compiler
-from ringscope.peers.cpp.compiler_errors import BuildError, build_error
-from ringscope.peers.cpp.folder import units_of
+from ringscope.peers.cpp.compiler_errors import BuildError
 from ringscope.peers.cpp.makefile import make_flags
-from ringscope.peers.cpp.text import enums, loop_around
 from ringscope.simulation.scenario import ScenarioError
 from ringscope.simulation.scenario.with_node import node_code
 
-
-def test_a_zip_and_a_folder_from_windows_are_the_same_solution(tmp_path: Path) -> None:
-    folder = edited(tmp_path / "mine" / "mp2")
-    for path in folder.iterdir():
-        path.write_bytes(b"\xef\xbb\xbf" + path.read_bytes().replace(b"\n", b"\r\n"))
-    (folder / "MP1Node_old.cpp").write_text("a copy that the Makefile does not name")
-    (folder / "Application.cpp").write_text("replaced by the driver")
-    archive = shutil.make_archive(str(tmp_path / "mp2"), "zip", tmp_path / "mine")
-    codes = [node_code(source) for source in (SOLUTION, folder, folder.parent, archive)]
-    assert len({code.reference.partition("@")[2] for code in codes}) == 1
-    assert units_of(codes[0].sources) == ["MP1Node.cpp", "MP2Node.cpp"]
+pytestmark = pytest.mark.slow
 
 
 def test_sources_and_headers_may_have_folders_of_their_own(tmp_path: Path) -> None:
@@ -38,16 +25,6 @@ def test_sources_and_headers_may_have_folders_of_their_own(tmp_path: Path) -> No
     assert sources.main == "src/MP1Node.cpp"
     assert "include/Framework.h" in sources.modules
     assert make_flags(sources, tmp_path)[sources.main] == ["-std=c++17", "-DFAST=1"]
-
-
-def test_several_solutions_or_none_are_refused(tmp_path: Path) -> None:
-    (tmp_path / "logs").mkdir()
-    (tmp_path / "logs/dbg.log").write_text("131")
-    with pytest.raises(ScenarioError, match=r"has no MP1Node.cpp; pass the folder"):
-        node_code(shutil.make_archive(str(tmp_path / "logs"), "zip", tmp_path / "logs"))
-    edited(tmp_path / "ann"), edited(tmp_path / "bob")
-    with pytest.raises(ScenarioError, match="has several solutions, such as ann and bob; pass"):
-        node_code(tmp_path)
 
 
 def test_a_build_leaves_the_folder_alone_and_compiles_only_what_changed(tmp_path, monkeypatch):
@@ -82,15 +59,6 @@ def test_an_error_of_the_compiler_names_the_line(tmp_path, old, new, line, error
     assert "\n" not in str(raised.value)
 
 
-def test_macos_linker_error_names_the_undefined_method() -> None:
-    printed = (
-        'Undefined symbols for architecture arm64:\n  "MP2Node::count(int, bool)", referenced from:'
-    )
-    where = f"MP2Node.h:{line_of(SOLUTION, 'void count', 'MP2Node.h')}"
-    explained = str(build_error("mine", printed, node_code(SOLUTION).sources))
-    assert explained.startswith(f"{where}: MP2Node::count is declared")
-
-
 @pytest.mark.parametrize(
     ("new", "line", "flaw"),
     [
@@ -120,16 +88,6 @@ def test_rewritten_framework_is_refused_with_a_pointer_to_grade_program(tmp_path
         ScenarioError, match=r"changed the course's framework .*recvLoop.*grade-program"
     ):
         node_code(folder).prepare()
-
-
-def test_a_missing_compiler_is_named(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setenv("CXX", "no-such-compiler")
-    with pytest.raises(ScenarioError, match="CXX is set to no-such-compiler, which cannot be run"):
-        find_compiler()
-    monkeypatch.delenv("CXX")
-    monkeypatch.setenv("PATH", os.devnull)
-    with pytest.raises(ScenarioError, match="needs a compiler, but no compiler was found"):
-        find_compiler()
 
 
 def test_all_errors_are_shown_with_their_lines(tmp_path: Path) -> None:
@@ -167,41 +125,3 @@ def test_compiler_flags_equal_the_flags_of_a_plain_make(
     (sources := node_code(folder).sources).write(copy := tmp_path / "copy")
     assert make_flags(sources, copy)["MP2Node.cpp"] == flags.split()
     assert not (copy / "ran").exists()
-
-
-def test_without_make_a_macro_of_another_target_is_left_out(tmp_path: Path, monkeypatch) -> None:
-    tail = "CFLAGS += -std=c++14 -DRATE=0.5\nnorepair: CFLAGS += -DNO_REPAIR\n%.o:"
-    folder = edited(tmp_path / "mine", "Makefile", "%.o:", tail)
-    monkeypatch.setenv("PATH", os.devnull)
-    flags = make_flags(node_code(folder).sources, folder)
-    assert flags["MP2Node.cpp"] == ["-std=c++14", "-DRATE=0.5"]
-
-
-@pytest.mark.parametrize(
-    ("body", "values"),
-    [
-        ("A = 0x10, B, C = 1 << 5", {16: "A", 17: "B", 32: "C"}),
-        ("A = -1, B", {-1: "A", 0: "B"}),
-        ("A = 010, B = 0b11, C = 20u", {8: "A", 3: "B", 20: "C"}),
-        ("A = 4, B = A, C", {4: "A", 5: "C"}),
-        ("A, B = FIRST + 1, C, D = 9", {0: "A", 9: "D"}),  # Unknown values are not guessed.
-    ],
-)
-def test_enum_values_are_read_as_a_compiler_would(body: str, values: dict[int, str]) -> None:
-    assert enums([f"enum MsgTypes {{ {body} }};"]) == {"MsgTypes": values}
-
-
-@pytest.mark.parametrize(
-    "definition", ["#define FIRST 0\n", "const int FIRST = 0;", "enum Base { FIRST };"]
-)
-def test_enum_may_begin_with_a_named_number(definition: str) -> None:
-    found = enums([definition, "enum MsgTypes { JOINREQ = FIRST, JOINREP };"])
-    assert found["MsgTypes"] == {0: "JOINREQ", 1: "JOINREP"}
-
-
-def test_enums_and_loops_are_read_from_the_text() -> None:
-    text = "enum class A : char { X, /* Y, */ Z = 5, W };\ntypedef enum { P, // Q\n R } B;"
-    assert enums([text]) == {"A": {0: "X", 5: "Z", 6: "W"}, "B": {0: "P", 1: "R"}}
-    loops = 'while (a) {\n  for (;b;)\n    c("}");\n  do {\n    d();\n  } while (e);\n}\nf();'
-    spans = (3, 3), (5, 5), (5, 6), (3, 5), (8, 8)
-    assert [loop_around(loops, *span) for span in spans] == [2, 4, 4, 1, None]

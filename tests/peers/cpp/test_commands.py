@@ -21,6 +21,8 @@ from ringscope.peers.python.loading.code import LOADED
 from ringscope.server.storage.served_files import FileOffer, ServedFiles
 from ringscope.server.web.factory import Config
 
+pytestmark = pytest.mark.slow
+
 
 def test_scenario_that_sets_a_constant_gets_advice_for_cpp(invoke: Invoke, tmp_path: Path) -> None:
     scenario = tmp_path / "constant.conf"
@@ -204,7 +206,6 @@ def _without_mp1(folder: Path) -> Path:
     return folder
 
 
-@pytest.mark.slow
 def test_a_store_needs_no_mp1_on_a_built_in_membership(invoke: Invoke, tmp_path: Path) -> None:
     store = _without_mp1(tmp_path / "repo/mp2")
     for file in edited(tmp_path / "repo/mp1").glob("MP2Node.*"):

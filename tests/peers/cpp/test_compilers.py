@@ -98,17 +98,3 @@ def test_changing_the_compiler_causes_regrading(
     assert [graded(folder, results)[1] for _ in range(2)] == [[], ["ann"]]
     monkeypatch.setenv("CXX", "g++ -pipe")
     assert graded(folder, results)[1] == []
-
-
-@pytest.mark.parametrize(
-    ("version", "name", "flag"),
-    [
-        ("gcc version 12.2.0 (Debian 12.2.0-14)", "g++ 12.2.0", None),
-        ("gcc version 13.2.0 (Ubuntu 13.2.0-23ubuntu4)", "g++ 13.2.0", "-fno-unreachable-traps"),
-        ("Apple clang version 16.0.0", "Apple clang 16.0.0", "-fno-strict-return"),
-    ],
-)  # fmt: skip
-def test_each_compiler_gets_only_supported_flags(version, name, flag) -> None:
-    found = Compiler(["c++"], version)
-    assert found.name == name
-    assert {"-fno-unreachable-traps", "-fno-strict-return"} & {*found.flags} == {flag} - {None}

@@ -12,6 +12,8 @@ from ringscope.events import OperationStarted
 from ringscope.simulation.faults.fault import Fault
 from ringscope.simulation.scenario.recorded import load_run
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(("faults", "verbs"), [(None, {"FAIL", "DROP"}), (["pause"], None)])
 def test_schedules_have_the_faults_and_the_clients_of_the_course(faults, verbs) -> None:
@@ -55,7 +57,6 @@ def test_write_overwritten_by_an_old_copy_gets_no_crash_exemption() -> None:
     assert {violation.excuse for violation in found if violation} == {""}
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(("old", "new"), [
     ("value = table[key];", "value = table.begin()->second;"),
     ("  stabilizationProtocol();\n", ""),

@@ -15,7 +15,6 @@ from tests.server.conftest import application
 from ringscope.events import NodeFailed
 from ringscope.peers.cpp import layouts
 from ringscope.peers.cpp.debugger import debugger_command
-from ringscope.peers.cpp.layouts import Layout, read_message
 from ringscope.peers.cpp.peer import logged_members
 from ringscope.server.web.factory import Config
 from ringscope.simulation.inputs import RunInputs
@@ -95,29 +94,6 @@ def test_linux_and_macos_tools_give_the_same_message_layouts(tmp_path: Path, mon
     dumped = subprocess.run(["llvm-dwarfdump", made], capture_output=True, text=True).stdout
     monkeypatch.setattr(layouts, "_dump", lambda compiled: dumped)
     assert layouts._layouts_in(made, ["GOSSIP"]) == of_linux != []
-
-
-KIND = "kind", 0, Layout("enum", "MsgTypes", 4, constants={1: "PING"})
-SHAPES = [
-    Layout("record", "MessageHdr", 4, [KIND]),
-    *(
-        Layout("record", name, 8, [KIND, (name.lower(), 4, Layout("signed", "int", 4))])
-        for name in ("Ping", "Ack")
-    ),
-]
-
-
-@pytest.mark.parametrize(
-    ("size", "sender", "shapes", "fields"),
-    [
-        (8, "Ack reply;", SHAPES, {"kind": "PING", "ack": "7"}),
-        (8, "", SHAPES, {"kind": "PING", "bytes": "07 00 00 00"}),
-        (6, "Ack reply;", SHAPES, {"kind": "PING", "bytes": "07 00"}),
-        (6, "", [], {"bytes": "01 00 00 00 07 00"}),
-    ],
-)
-def test_bytes_are_shown_where_no_structure_is_certain(size, sender, shapes, fields) -> None:
-    assert read_message(bytes([1, 0, 0, 0, 7, 0, 0, 0])[:size], shapes, sender) == fields
 
 
 def test_server_shows_variables_a_review_and_the_debug_command(tmp_path: Path, invoke) -> None:

@@ -32,25 +32,6 @@ def use_compiler(folder: Path, monkeypatch: pytest.MonkeyPatch, first: str) -> N
     monkeypatch.setenv("CXX", str(script))
 
 
-def test_cache_evicts_the_least_recently_used_entries(tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setenv(cache.CACHE_VARIABLE, str(tmp_path))
-    (tmp_path / "notes").mkdir()
-    entries = [cache.entry(number) for number in range(4)]
-    for age, folder in enumerate(entries):
-        (folder / "unit.o").write_bytes(bytes(100_000))
-        os.utime(folder, (age, age))
-    cache.entry(0)
-    cache.trim(250_000)
-    assert sorted(tmp_path.iterdir()) == sorted([entries[0], entries[3], tmp_path / "notes"])
-
-
-def test_the_cache_is_where_the_system_keeps_caches(tmp_path: Path, monkeypatch) -> None:
-    for name in cache.CACHE_VARIABLE, "NUMBA_CACHE_DIR":
-        monkeypatch.delenv(name, raising=False)
-    monkeypatch.setenv("XDG_CACHE_HOME", str(tmp_path))
-    assert cache.cache_root() == tmp_path / "ringscope" / "cpp"
-
-
 def test_damaged_cache_files_are_rebuilt(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setenv(cache.CACHE_VARIABLE, str(tmp_path / "cache"))
     folder = edited(tmp_path / "damaged")

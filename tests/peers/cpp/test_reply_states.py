@@ -6,8 +6,9 @@ from tests.peers.cpp.conftest import SOLUTION, scenario_of
 
 from ringscope.simulation.inputs import RunInputs
 
+pytestmark = pytest.mark.slow
 
-@pytest.mark.slow
+
 @pytest.mark.parametrize("fault", [fault for fault in FAULTS if "LEAVE" not in fault])
 def test_replies_of_cpp_agree_with_the_traced_messages(fault: str) -> None:
     for via in (1, 2):

@@ -42,6 +42,8 @@ from ringscope.simulation.scenario import shipped
 from ringscope.simulation.scenario.recorded import load_run
 from ringscope.simulation.scenario.with_node import node_code
 
+pytestmark = pytest.mark.slow
+
 CREATE = "AT 55 CREATE coffee black\n"
 
 

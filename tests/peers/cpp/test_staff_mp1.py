@@ -9,6 +9,8 @@ from tests.grading.submissions.programs.conftest import NEEDS_MAKE
 from tests.peers.cpp.conftest import SOLUTION
 from tests.support.intake.forms import written
 
+pytestmark = pytest.mark.slow
+
 STORE = {
     "MP2Node.h": '#pragma once\n#include "Framework.h"\n'
     "struct MP2Node { Member *memberNode; Params *par; void updateRing(); };\n",
@@ -17,7 +19,6 @@ STORE = {
 }
 
 
-@pytest.mark.slow
 @NEEDS_MAKE
 @pytest.mark.parametrize("has_own_table", [False, True])
 def test_an_mp1_that_leaves_the_member_list_empty_is_refused(invoke, has_own_table):
