@@ -25,7 +25,8 @@ from ringscope.checking.audit.exemptions.table import EXEMPTIONS, STORE_EXEMPTIO
 from ringscope.checking.audit.lost_state import find_excess_loss
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.properties import PropertyChange, PropertySummary
-from ringscope.events import CopyDropped, CopyStored
+from ringscope.events import CopyDropped, CopyStored, PeerStarted, TickEnded
+from ringscope.peers.store.messages import make_repair_version
 
 TEA = written(10)
 ALL_DOWN = ["AT 40 FAIL 2", "AT 40 FAIL 3", "AT 40 FAIL 4"]
@@ -535,3 +536,53 @@ def test_a_promise_about_delays_does_not_cover_lost_messages(lost_by, expected):
 )
 def test_chance_explains_a_removal_only_within_the_time_to_recover(parts, tick, expected):
     assert since("not-promised", removal(tick, 1, 2), *parts) == expected
+
+
+@pytest.mark.parametrize(("began", "expected"), [(39, None), (60, 40), (61, None), (None, None)])
+def test_the_version_of_a_repair_says_whether_it_began_in_the_split(began, expected):
+    version = (50, 10, 0) if began is None else make_repair_version((11, 10, 0), began, 1)
+    repair = [CopyStored(80, 3, "tea", "green", version, "repair")]
+    assert since("split", wrong(150), *HEALED, repair) == expected
+
+
+@pytest.mark.parametrize(("time", "expected"), [(11, None), (12, 40)])
+def test_a_repair_that_outranks_a_lost_version_keeps_the_key_at_risk(time, expected):
+    repair = [CopyStored(60, peer, "tea", "green", (time, 10, 0), "repair") for peer in (1, 5)]
+    assert since("lost-replicas", wrong(100), TEA, *ALL_DOWN, repair) == expected
+
+
+@pytest.mark.parametrize(
+    ("fault", "violation", "expected"),
+    [
+        ("AT 30 DUPLICATE 0.5", lists(1, 2), None),
+        ("AT 30 CUT BETWEEN 2 AND 4", lists(1, 2), 30),
+        ("AT 30 CUT BETWEEN 2 AND 4 UNTIL 199", lists(1, 2), None),
+    ],
+)
+def test_an_active_fault_must_block_one_link_of_a_peer_at_the_end(fault, violation, expected):
+    assert since("active-fault", violation, fault) == expected
+
+
+@pytest.mark.parametrize(
+    ("fault", "expected"),
+    [("AT 30 SKEW 2 BY 9", 30), ("AT 30 SKEW 3 BY 9", None), ("AT 30 SLOW 2 EVERY 3", None)],
+)
+def test_a_declared_delay_leaves_only_the_clocks_of_the_two_peers_as_a_reason(fault, expected):
+    assert since("silence", removal(50, 1, 2), fault, node=WithBoundedDelay) == expected
+
+
+@pytest.mark.parametrize(("peers", "expected"), [((1, 2), 40), ((1, 3), None)])
+def test_a_returned_peer_covers_only_the_list_entries_about_itself(peers, expected):
+    assert since("left-or-returned", lists(*peers), *RETURNED, removed(70, 2)) == expected
+
+
+@pytest.mark.parametrize(("down", "members"), [((5,), {1, 2, 3, 4}), (range(1, 6), {5})])
+def test_a_peer_that_starts_a_group_is_a_member_only_if_the_first_group_is_gone(down, members):
+    crashes = [f"AT 40 FAIL {peer}" for peer in down]
+    assert evidence_of(*crashes, [PeerStarted(50, 5, True)]).group.members == members
+
+
+def test_a_write_is_lost_in_the_ticks_from_its_last_running_holder_to_its_last_disk():
+    wiped = [f"AT {tick} RESTART {peer}" for tick, peer in ((50, 2), (55, 3), (60, 4))]
+    run = evidence_of(TEA, *ALL_DOWN, *wiped, [TickEnded(tick, 0, 0, 0) for tick in range(200)])
+    assert run.critical_ticks(wrong(150, "durability", kind="lost-write")) == (40, 60)

@@ -3,6 +3,7 @@
 from unittest.mock import Mock
 
 import pytest
+from msgspec.structs import replace
 from tests.checking.audit.made_up import (
     ASSIGNMENT,
     MadeUpRun,
@@ -18,9 +19,10 @@ from tests.checking.audit.made_up import (
 )
 from tests.checking.audit.stores import Mirror
 
-from ringscope.checking.audit import final_reads, record
-from ringscope.checking.audit.checked_run import _find_limit
+from ringscope.checking.audit import checked_run, final_reads, record
+from ringscope.checking.audit.checked_run import CheckedRun, _find_limit
 from ringscope.checking.audit.damage_blame import DamageBlame
+from ringscope.checking.audit.experiments import Experiments
 from ringscope.checking.audit.final_reads import FinalReads, lengthen
 from ringscope.checking.audit.key_audit import (
     Audit,
@@ -305,3 +307,149 @@ def test_the_audit_reports_the_wrong_answers_of_the_runs_own_clients():
     lines = "AT 25 FAIL 2\nAT 26 RESTART 2\nAT 30 READ tea VIA 2"
     [answer] = audit_of(CREATE + lines).wrong_answers
     assert (answer.tick, answer.excuse) == (30, "")
+
+
+def damage_of(checked, *parts, **options):
+    run = MadeUpRun(*parts, **options)
+    later = [event for event in run.events if event.tick >= 100]
+    return finish(DamageBlame(run.record, 100, run.record.scenario, later).find_worst([checked]))
+
+
+def read_of_jam(tick, via):
+    return [replace(event, transaction=1) for event in operation(tick, "read", key="jam", via=via)]
+
+
+@pytest.mark.parametrize(
+    ("value", "other_read", "is_named"),
+    [
+        ("red", read_of_jam(150, 1), True),
+        ("blue", read_of_jam(150, 1), False),
+        ("red", read_of_jam(150, 2), False),
+        ("red", read_of_jam(149, 1), False),
+    ],
+)
+def test_an_invented_value_names_a_key_with_that_value_that_was_read_at_the_same_time(
+    value, other_read, is_named
+):
+    read = operation(150, "read", value)
+    checked = CheckedKey("tea", "wrong", read[1], is_invented=True)
+    damage = damage_of(checked, written(10), written(20, "red", key="jam"), other_read, read)
+    assert (damage.is_invented, "key jam" in damage.text) == (True, is_named)
+
+
+@pytest.mark.parametrize(
+    ("state", "read", "start"),
+    [
+        ("lost", REFUSED, ""),
+        ("wrong", REFUSED, "Peer 1 does not find this key"),
+        ("wrong", operation(150, "read", "green"), ""),
+        ("unanswered", timeout(150), "A read of key tea through peer"),
+    ],
+)
+def test_the_note_on_damage_describes_a_read_that_the_counts_do_not_explain(state, read, start):
+    damage = damage_of(CheckedKey("tea", state, read[1]), written(10), read)
+    assert damage.text[: len(start) or None] == start
+
+
+class PromisesConvergence(Mirror):
+    properties = ("convergence",)
+
+
+@pytest.mark.parametrize(("state", "read"), [("lost", REFUSED), ("unanswered", timeout(150))])
+def test_damage_is_no_proven_bug_if_the_node_does_not_promise_its_answers(state, read):
+    checked = CheckedKey("tea", state, read[1])
+    assert damage_of(checked, HIDDEN, read, node=PromisesConvergence).result == "unchecked"
+
+
+# --- values that nobody wrote ---------------------------------------------------------------------
+
+
+class Constant(PromisesConvergence):
+    """Always gives the same answer, so it is not known whether it computes its values."""
+
+    def read(self, client, key):
+        self.reply(client, "same")
+
+
+def test_a_constant_answer_is_a_doubt_about_only_the_keys_that_it_does_not_fit():
+    audit = audit_of(f"{CREATE}AT 21 CREATE oil red\nAT 22 CREATE jam same", node=Constant)
+    assert (audit.keys, audit.doubt.kind) == (KeyCounts(intact=1, unchecked=2), "values")
+
+
+class WrongAtFirst(PromisesConvergence):
+    def read(self, client, key):
+        self.reply(client, "junk" if self.now == 30 else self.data.get(key))
+
+
+def test_an_invented_answer_to_a_client_is_a_bug_in_any_node_that_stores_its_values():
+    audit = audit_of(f"{CREATE}AT 25 READ tea\nAT 30 READ tea", node=WrongAtFirst)
+    assert (audit.is_clean, [answer.tick for answer in audit.wrong_answers]) == (True, [30])
+
+
+def test_the_slow_reads_wait_until_an_overloaded_store_has_recovered():
+    first, slow = read_finally(CREATE, node=Choosy, peers=1).reads["tea"]
+    assert slow.tick - first.tick > 50 + 10
+
+
+# --- looking at a timeout again -------------------------------------------------------------------
+
+
+class ScriptedCopy(Mock):
+    """A cluster of 30 ticks in which nothing happens but `events`."""
+
+    @classmethod
+    def of(cls, events):
+        return cls(tick=0, ticks=30, finished=False, events=events)
+
+    def _get_child_mock(self, **options):
+        return Mock(**options)
+
+    def advance(self, until):
+        first = self.tick
+        self.tick = until
+        self.finished = until >= self.ticks
+        return [event for event in self.events if first <= event.tick < until]
+
+
+def late_read(outcome, **fields):
+    start, end = operation(5, "read", outcome=outcome, took=15)
+    return [start, replace(end, **fields)]
+
+
+@pytest.mark.parametrize(
+    ("events", "is_found"),
+    [
+        (late_read("failure"), True),
+        (late_read("timeout", logged="unclear"), True),
+        (late_read("timeout"), False),
+        (late_read("success", transaction=6) + late_read("success", transaction=4), False),
+    ],
+)
+def test_a_late_answer_is_the_end_of_the_same_operation_if_it_may_be_right(events, is_found):
+    run = CheckedRun(MadeUpRun().record, Experiments(scenario_of()))
+    copy = ScriptedCopy.of(events)
+    run._new_copy = lambda tick: copy
+    assert run.find_late_answer(5, 15) == (events[1] if is_found else None)
+    copy.hosting.await_slow_answers.assert_called_once()
+
+
+def test_the_running_replicas_are_asked_for_their_silence_halfway_through_the_timeout(monkeypatch):
+    asked = []
+
+    def explain_silence(copy, peer, key, replicas):
+        asked.append((copy.tick, peer, key, replicas))
+        return NoReplyReason("hand-over", (5,))
+
+    monkeypatch.setattr(checked_run, "explain_silence", explain_silence)
+    copy = ScriptedCopy.of([])
+    copy.state_of = lambda peer: "failed" if peer == 2 else "up"
+    [unanswered] = MadeUpRun(timeout(10)).record.unanswered
+    assert finish(checked_run.measure_limit(unanswered, lambda: copy)).name == "hand-over"
+    assert asked == [(16, peer, "tea", (2, 3, 4)) for peer in (3, 4)]
+
+
+def test_a_copy_that_runs_away_does_not_mark_the_users_cpp():
+    scenario = Mock(code=Mock(has_run_away=False), capabilities=Mock(kind="C++"))
+    steps = (setattr(scenario.code, "has_run_away", True) for _ in range(1))
+    Experiments(scenario).get("name", lambda: steps)
+    assert scenario.code.has_run_away is False

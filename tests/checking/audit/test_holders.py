@@ -162,6 +162,7 @@ def test_these_exemptions_need_a_key_and_a_store_on_the_ring(find):
         ([*TWO_DOWN, update(60, replicas=(1, 4, 5))], 190, 40),
         ([*TWO_DOWN, update(60, replicas=(1, 4, 5)), update(150, replicas=(1, 4, 5))], 190, None),
         ([update(20), *TWO_DOWN], 190, None),
+        (["AT 20 FAIL 2", update(30, replicas=(3, 4, 5)), "AT 40 FAIL 3"], 50, None),
     ],
 )
 def test_two_lost_replicas_weaken_a_key_until_its_repair_or_a_write_after_that(
@@ -254,6 +255,9 @@ HEALED = [*SPLIT, listed(60, 2, by=[1])]
         ([HIDDEN, *HEALED, update(60 + REPAIR - 1)], 190, 60 + REPAIR - 1),
         ([HIDDEN, *HEALED, update(60 + REPAIR)], 190, None),
         ([*HEALED, operation(100, "create", "red")], 190, None),
+        ([SHOWN, *SPLIT, written(50, kind="update"), written(100, kind="update")], 190, 40),
+        ([SHOWN, *HEALED, written(100, kind="update"), written(188, kind="update")], 190, None),
+        ([SHOWN, *HEALED, "AT 120 FAIL 5"], 60 + REPAIR, None),
     ],
 )
 def test_a_split_of_the_replicas_lasts_until_their_repair_or_until_a_write_that_reaches_all(

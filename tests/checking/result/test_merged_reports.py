@@ -8,6 +8,7 @@ from tests.checking.result.reports import MINE, OTHER, check, facts, graded, gua
 from tests.peers.cpp.conftest import SOLUTION
 
 from ringscope.checking.audit.report import ToleranceReport
+from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.result.campaign import (
     GradedScenario,
     find_refusal,
@@ -110,6 +111,12 @@ def test_only_a_plain_test_of_the_built_in_store_is_graded_without_an_audit(line
     found = grade_seed([parse_scenario(CREATE + lines, "test")], 1)
     assert found.mp2.total == found.mp2.max > 0
     assert any(run.tolerance for run in found.facts) == is_audited
+
+
+def test_a_test_is_not_audited_after_a_limit_has_ended_its_log(monkeypatch):
+    monkeypatch.setattr(DebugLog, "has_ended", True)
+    found = grade_seed([parse_scenario(f"{CREATE}T_FAIL: 9", "test")], 1)
+    assert (found.mp2.total, found.facts[0].tolerance) == (0, None)
 
 
 def test_a_refused_test_of_cpp_has_no_points_and_is_undecided(monkeypatch):
