@@ -231,13 +231,22 @@ def check(name, script, scenario=None, extra=(), is_formed=True, **options):
     return checked
 
 
+def new_context(scenario):
+    membership = MembershipMatrix()
+    return PropertyContext(scenario, membership, CopyTracker(membership, scenario.placement))
+
+
+def update_context(context, event):
+    context.membership.on_event(event)
+    if isinstance(event, DISTURBANCES):
+        context.on_disturbance(event)
+    else:
+        context.presence.on_event(event)
+
+
 def context_after(script, scenario=None):
     """Return the record of faults and peers after the steps of `script`."""
-    scenario = scenario or store()
-    membership = MembershipMatrix()
-    context = PropertyContext(scenario, membership, CopyTracker(membership, scenario.placement))
-    for event in events_of(script, scenario):
-        membership.on_event(event)
-        if isinstance(event, DISTURBANCES):
-            context.on_disturbance(event)
+    context = new_context(scenario or store())
+    for event in events_of(script, context.scenario):
+        update_context(context, event)
     return context

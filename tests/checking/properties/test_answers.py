@@ -92,6 +92,13 @@ def test_each_wrong_answer_is_found_with_the_calls_that_it_contradicts():
     assert check_answers(calls, [answers.wrong[2]]) == answers
 
 
+def test_write_with_a_wrong_answer_may_still_explain_a_later_read():
+    calls = calls_of(CREATE, ("delete", None, "failure"), READ)
+    assert list(check_answers(calls).wrong) == [2]
+    calls = calls_of(("create", "b", "failure"), ("read", "b", "success"))
+    assert list(check_answers(calls).wrong) == [1]
+
+
 def test_answers_after_too_many_wrong_ones_are_unchecked():
     calls = calls_of(CREATE, *[MISS] * MAX_WRONG_ANSWERS, READ, MISS, READ)
     answers = check_answers(calls)
@@ -174,3 +181,9 @@ def test_history_of_a_key_shows_only_what_was_known_before_a_tick(scenario, tick
         script = REGISTER_SCRIPT
     keys = histories(script, scenario, tick).keys
     assert [(k.operations, k.standing, k.since, list(k.wrong), k.checked) for k in keys] == expected
+
+
+@pytest.mark.parametrize(("tick", "periods"), [(10, []), (11, [(10, None)]), (21, [(10, 20)])])
+def test_history_shows_the_faults_that_began_before_a_tick(tick, periods):
+    found = histories("10 begin PAUSE 1; 20 end", store(), tick).disturbances
+    assert [(d.since, d.until) for d in found if d.does != "starts"] == periods

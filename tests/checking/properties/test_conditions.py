@@ -138,7 +138,6 @@ def check_condition(tmp_path, body, name="invariant"):
     return check_property(tmp_path, more + HELPERS, name)
 
 
-@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore::SyntaxWarning")
 @pytest.mark.parametrize(
     ("body", "fix"),
@@ -171,7 +170,6 @@ def test_a_condition_that_is_always_true_is_not_checked(tmp_path, body, fix):
     assert (found.status, fix in found.text) == ("not checked", True), found.text
 
 
-@pytest.mark.slow
 @pytest.mark.filterwarnings("ignore::SyntaxWarning")
 @pytest.mark.parametrize(
     "body",

@@ -1,6 +1,7 @@
 """Linearizability: the search compared with trying all orders, and the texts of contradictions."""
 
 from collections.abc import Collection, Iterator, Sequence
+from random import Random
 from typing import cast
 
 import pytest
@@ -146,6 +147,33 @@ def test_monitor_reports_a_contradiction_in_the_tick_of_the_contradicting_result
     result = check_history("k", calls)
     assert since == result.since
     assert since is None or result.reason or text == result.text
+
+
+def random_history(random: Random) -> list[Call]:
+    """Return up to six calls of the store's own kinds. This is much faster than Hypothesis."""
+    calls = []
+    starts = random.choices(range(10), k=random.randint(1, 6))
+    for number, started in enumerate(sorted(starts), start=1):
+        kind = random.choice(KINDS)
+        outcome = random.choice(["success", "success", "success", "failure", "timeout", None])
+        value = None if kind == "delete" else random.choice("ab")
+        ended = None if outcome is None else started + random.randint(0, 5)
+        calls.append(Call(number, number, kind, value, started, ended, outcome))
+    return calls
+
+
+@pytest.mark.parametrize(
+    "test",
+    [
+        test_linearizability_search_agrees_with_trying_all_orders,
+        test_a_contradiction_does_not_depend_on_other_operations,
+        test_monitor_reports_a_contradiction_in_the_tick_of_the_contradicting_result,
+    ],
+)
+def test_histories_of_the_store_agree_with_the_simple_search(test) -> None:
+    random = Random(1)
+    for _ in range(300):
+        test.hypothesis.inner_test(random_history(random))
 
 
 # --- texts ----------------------------------------------------------------------------------------

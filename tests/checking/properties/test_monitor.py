@@ -5,12 +5,14 @@ from tests.checking.properties.scripts import check, node, store
 
 from ringscope.checking.properties import (
     PropertyChange,
+    PropertyMonitor,
     PropertySummary,
     properties_of,
     summarize_properties,
     violated_liveness,
 )
 from ringscope.checking.properties.evidence import Requests, find_unproven, lacking_evidence
+from ringscope.checking.properties.store import Durability
 from ringscope.peers.python.assumptions import Assumptions
 from ringscope.simulation.faults.registry import parse_line
 from ringscope.simulation.scenario import ScenarioError
@@ -31,6 +33,11 @@ from ringscope.simulation.scenario import ScenarioError
 )
 def test_run_has_the_properties_of_its_peers_or_those_that_are_required(scenario, required, names):
     assert [prop.name for prop in properties_of(scenario, required)] == names.split()
+
+
+def test_rule_of_a_property_is_the_first_paragraph_of_its_docstring():
+    monitor = PropertyMonitor(None, None, [], store())
+    assert monitor.rule_of("durability") == Durability.rule == Durability.__doc__.split("\n\n")[0]
 
 
 def test_unknown_property_of_a_node_is_refused():

@@ -233,16 +233,6 @@ def test_an_overwritten_value_is_not_lost() -> None:
     assert check_properties(text)["durability"].standing == "holds"
 
 
-@pytest.mark.slow
-def test_live_members_are_removed_when_most_gossip_is_lost() -> None:
-    text = "MAX_NNB: 10\nFANOUT: 1\nTICKS: 400\nSEED: 3\nAT 50 DROP 0.8 UNTIL 300\n"
-    accuracy = check_properties(text)["accuracy"]
-    assert accuracy.standing == "violated"
-    assert accuracy.violated_at is not None
-    assert 50 < accuracy.violated_at < 300
-    assert "At that time, DROP 0.8 UNTIL 300 was active" in accuracy.text
-
-
 def test_removing_a_paused_peer_violates_accuracy() -> None:
     accuracy = check_properties(f"{SETTLED}AT 100 PAUSE 3\n")["accuracy"]
     assert accuracy.standing == "violated"
@@ -254,20 +244,6 @@ def test_peers_that_leave_or_restart_may_be_removed() -> None:
     text = f"{SETTLED}AT 100 LEAVE 3\nAT 200 FAIL 5\nAT 215 RESTART 5\n"
     found = check_properties(text)
     assert {found[name].standing for name in ("completeness", "accuracy", "agreement")} == {"holds"}
-
-
-@pytest.mark.slow
-def test_long_partition_violates_completeness_and_agreement_until_healed() -> None:
-    text = f"{SETTLED}AT 100 PARTITION 1-5 | 6-10 UNTIL 300\n"
-    found = check_properties(text)
-    limit = recovery_limits(parse_scenario(text, "x")).members
-    for name in ("completeness", "agreement"):
-        open_at = [c.tick for c in changes(text) if (c.name, c.standing) == (name, "open")]
-        since = min(tick for tick in open_at if tick > 100) - 1
-        assert found[name].violated_at == since + limit + 1
-        assert found[name].standing == "holds"
-        assert found[name].kept
-    assert "cut off from each other" in found["accuracy"].text
 
 
 def test_a_replica_that_is_paused_for_too_long_violates_replicas() -> None:

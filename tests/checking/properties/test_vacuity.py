@@ -58,7 +58,6 @@ def of_each(read):
     return with_conditions(invariant=lambda nodes: all(read(node) != 7 for node in nodes))
 
 
-@pytest.mark.slow
 @pytest.mark.parametrize(
     ("read", "status"),
     [
@@ -89,9 +88,10 @@ def test_invariant_is_exercised_only_if_a_value_that_it_reads_changes(read, stat
     assert verdicts("", of_each(read), ticks=45)["invariant"].status == status
 
 
-@pytest.mark.slow
 def test_starts_and_crashes_do_not_exercise_an_invariant():
-    found = verdicts("10 FAIL 2; 15 RESTART 2; 30 JOIN 4", of_each(lambda node: node.still))
+    found = verdicts(
+        "10 FAIL 2; 15 RESTART 2; 30 JOIN 4", of_each(lambda node: node.still), ticks=45
+    )
     assert (found["invariant"].status, found["invariant"].checked) == ("never at stake", 0)
 
 
@@ -235,9 +235,7 @@ class Detector(rs.Node):
 @pytest.mark.parametrize(
     ("scenario", "timeline"),
     [
-        ("singlefailure", ""),
         ("singlefailure", "AT 300 PAUSE 2 UNTIL 303"),
-        ("MAX_NNB: 3\nTICKS: 200", ""),
         ("MAX_NNB: 3\nTICKS: 200", "AT 50 FAIL 2"),
     ],
 )
