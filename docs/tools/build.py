@@ -26,7 +26,7 @@ _SOURCE_LINK = re.compile(r"\]\((?:\.\./)+((?:backend|frontend|testcases|tests)/
 #: (see mkdocs.yml), ignores words such as "not", and also matches the beginning of a word. So a tag
 #: leaves out words that other pages need: "limits", and the "exercise" in "never exercised".
 _SEARCH_TAGS = {
-    "fault-tolerance.html#passed": ["passed", "survived", "requires"],
+    "fault-tolerance.html#passed": ["passed", "survived", "requires", "tested"],
     "fault-tolerance.html#failed": ["bug", "wrong answer"],
     "fault-tolerance.html#not-decided": ["not decided", "undecided"],
     "fault-tolerance.html#beyond-the-limits": ["beyond"],
