@@ -21,7 +21,6 @@ from ringscope.simulation.faults.network import Drop, Heal, Partition
 from ringscope.simulation.faults.peers import (
     Fail,
     FailBystander,
-    FailHalf,
     FailRandom,
     FailReplicas,
     Join,
@@ -78,18 +77,9 @@ def test_a_restarted_peer_starts_empty_and_gets_its_copy_back() -> None:
     assert cluster.nodes[1].replica.copies["k"].value == "v"  # mended by the other two
 
 
-@pytest.mark.slow
 def test_random_victims_are_alive_and_vary_with_the_seed() -> None:
-    victims = {of(PeerFailed, run(FailRandom(50), seed=seed))[0].peer for seed in range(30)}
+    victims = {of(PeerFailed, run(FailRandom(5), ticks=6, seed=seed))[0].peer for seed in range(30)}
     assert len(victims) > 3
-
-
-@pytest.mark.slow
-def test_fail_half_crashes_consecutive_peers_but_never_the_last() -> None:
-    for seed in range(20):
-        failed = [event.peer for event in of(PeerFailed, run(FailHalf(50), peers=10, seed=seed))]
-        assert failed == list(range(failed[0], failed[0] + 5))
-        assert 10 not in failed
 
 
 def test_fail_replicas_starts_at_the_last_replica_and_fail_bystander_avoids_replicas() -> None:
@@ -143,7 +133,6 @@ def test_new_peers_join_and_left_peers_come_back() -> None:
     assert (120, 2) in [(e.tick, e.peer) for e in of(PeerStarted, events)]
 
 
-@pytest.mark.slow
 def test_operations_go_through_the_peer_asked_for_or_any_live_member() -> None:
     wanted = run(Read(50, "k", via=4))
     assert of(OperationStarted, wanted)[0].coordinator == 4

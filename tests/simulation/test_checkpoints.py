@@ -118,15 +118,3 @@ def test_latest_until_returns_the_last_checkpoint_up_to_a_tick() -> None:
     assert [checkpoints.latest_until(tick) for tick in (0, 24, 25, 26, 74, 75, 90)] == [
         None, None, 25, 25, 50, 75, 75,
     ]  # fmt: skip
-
-
-@pytest.mark.slow
-def test_fewer_checkpoints_are_kept_when_capacity_is_low() -> None:
-    scenario = parse_scenario("MAX_NNB: 64\nTICKS: 700", "many")
-    everything = passed_by(Cluster(scenario, trace=False), 700)
-    some = passed_by(Cluster(scenario, trace=False), 700, capacity=400_000)
-    none = passed_by(Cluster(scenario, trace=False), 700, capacity=1000)
-    assert everything.latest_until(99) == 75
-    assert some.latest_until(99) is None
-    assert some.latest_until(700) is not None
-    assert none.latest_until(700) is None

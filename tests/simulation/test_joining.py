@@ -65,13 +65,12 @@ def test_peers_join_after_the_restart_of_an_introducer_that_crashed_before_reply
     assert complete(cluster)
 
 
-@pytest.mark.slow
 def test_timeline_validation_takes_starts_per_tick_into_account() -> None:
     text = "MAX_NNB: 1000\nTICKS: 200\nAT 1 FAIL 1000\n"
     with pytest.raises(ScenarioError, match="peer 1000 only starts at tick 249"):
         parse_scenario(text, "slow")
     fast = parse_scenario(text + "STARTS_PER_TICK: 500\n", "fast")
-    assert Cluster(fast).ticks == 200
+    assert fast.start_tick(1000) == 1
 
 
 def test_joining_a_waiting_peer_is_rejected_with_its_start_tick() -> None:

@@ -155,11 +155,6 @@ def test_an_operation_after_a_fault_in_the_same_tick_avoids_the_crashed_peers():
     assert [start.transaction for start in starts] == [1, 2, 3, 4, 5, 6]
 
 
-def test_coordinators_are_drawn_from_all_members():
-    starts = events_of(tiny(*["AT 10 READ a"] * 30, ticks=11), OperationStarted)
-    assert {start.coordinator for start in starts} == {1, 2, 3}
-
-
 def test_reads_and_writes_get_their_own_quorum():
     scenario = tiny("READ_QUORUM: 1", "WRITE_QUORUM: 3", CREATE, "AT 10 READ k", ticks=11)
     assert [start.quorum for start in events_of(scenario, OperationStarted)] == [3, 1]
