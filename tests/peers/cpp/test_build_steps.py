@@ -143,6 +143,20 @@ def test_the_glue_knows_which_nodes_exist_and_all_objects_are_linked(cc, files, 
     assert (linking.count("/driver.o"), linking.count("/unit.o")) == (1, 1 + mp1 + store)
 
 
+def test_each_file_is_compiled_after_the_prelude_of_the_driver(cc):
+    build.build("mine", sources_of(MP1))
+    words = cc.command_for("MP1Node.cpp")
+    prelude = Path(words[words.index("-include") + 1])
+    assert prelude.read_bytes() == (build.DRIVER / "prelude.h").read_bytes()
+
+
+def test_a_program_that_may_not_be_run_is_no_error_of_the_code(cc):
+    for _ in "cache", "spare folder":
+        build.build("mine", sources_of(MP1)).program.chmod(0o600)
+    with pytest.raises(ScenarioError, match="running programs is not allowed"):
+        build.build("mine", sources_of(MP1))
+
+
 def test_a_debug_build_has_variables_and_the_paths_of_the_students_folder(cc):
     build.build("mine", sources_of(MP1))
     assert "-g2" not in cc.command_for("MP1Node.cpp")
@@ -246,7 +260,7 @@ def kinds_in(result):
         ({}, "stdint.h", ("", "hand-in", "")),
         ({}, NEVER, ("error", "", "")),
         ({"Makefile": "FLAGS = -include all.h"}, NEVER, ("", "", "")),
-        ({**MP2, "CMakeLists.txt": "MP1Node.cpp"}, "cc", ("error", "", "")),
+        ({**MP2, "CMakeLists.txt": "MP1Node.cpp", "A.h": "MP1Node"}, "cc", ("error", "", "")),
         ({"CMakeLists.txt": "MP1Node.cpp"}, "cc", ("", "", "")),
         ({**MP2, "CMakeLists.txt": "MP1Node.cpp MP2Node.cpp"}, "cc", ("", "", "")),
     ],

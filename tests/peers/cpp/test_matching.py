@@ -174,6 +174,59 @@ def test_late_answer_has_its_tick_and_outcome(is_deleted, ok, expected) -> None:
     assert peer.events[-1] == OperationAnsweredLate(296, read, *expected)
 
 
+def test_crash_of_another_peer_leaves_an_operation_open_for_a_late_line() -> None:
+    peer = Coordinator()
+    read = peer.start(20, "read", replicas=())
+    peer.clients.expire(40)
+    peer.clients.abort(40, 2)
+    peer.log(42, read, "read", ok=True)
+    assert peer.late_ticks(read) == [42]
+
+
+@pytest.mark.parametrize("ok", [True, False])
+def test_lines_in_another_order_are_matched_by_their_ids(ok) -> None:
+    peer = Coordinator()
+    first = peer.start(20, "read")
+    second = peer.start(20, "read")
+    peer.log(22, second, "read", ok=ok)
+    peer.log(23, first, "read", ok=ok)
+    assert (peer.end_of(first).tick, peer.end_of(second).tick) == (23, 22)
+
+
+def test_success_without_a_usable_id_belongs_to_the_handled_operation_once() -> None:
+    peer = Coordinator(LOGGED_IDS["constant"])
+    first = peer.start(20, "read")
+    second = peer.start(20, "read")
+    peer.log(22, second, "read", ok=True, handling=second)
+    peer.log(23, second, "read", ok=True, handling=second)
+    assert (peer.end_of(first).outcome, peer.end_of(second).tick) == ("timeout", 22)
+
+
+def test_success_without_another_clue_belongs_to_the_operation_with_a_quorum() -> None:
+    peer = Coordinator(LOGGED_IDS["constant"])
+    first = peer.start(20, "read", replicas=(2,))
+    second = peer.start(20, "read")
+    peer.log(22, second, "read", ok=True)
+    assert (peer.end_of(first).outcome, peer.end_of(second).outcome) == ("timeout", "success")
+
+
+def test_repeated_line_with_an_unsent_id_casts_no_doubt_on_another_kind() -> None:
+    peer = Coordinator(LOGGED_IDS["encoded"])
+    read = peer.start(20, "read")
+    silent = peer.start(20, "update")
+    for tick in (22, 23):
+        peer.log(tick, read, "read", ok=True)
+    assert peer.end_of(silent).logged == ""
+
+
+@pytest.mark.parametrize(("kind", "key"), [("read", "a"), ("read", "z"), ("create", "k")])
+def test_replica_that_logs_another_kind_or_key_has_not_answered(kind, key) -> None:
+    peer = Coordinator()
+    read = peer.start(20, "read", replicas=())
+    peer.clients.on_replica(ReplicaAnswered(21, read, kind, key, "v", 2, True), read)
+    assert type(peer.events[-1]) is OperationStarted
+
+
 # --- whole runs -----------------------------------------------------------------------------------
 
 RESULT = "report(true, ok, id, open.type, open.key, value);"

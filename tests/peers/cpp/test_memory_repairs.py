@@ -30,6 +30,7 @@ FIELDS = "struct S { int count; long beat; short mixed; }; struct T { long mixed
         ("memcpy(to, &s.count, 9);", None),
         ("memcpy(to, &s.count, length);", None),
         ("memcpy(to, &s.mixed, 8);", None),
+        ("memcpy(to, &s.count, sizeof(s.mixed));", None),
         ("memcpy(to, &s.count);", None),
     ],
 )

@@ -352,6 +352,7 @@ def test_a_refused_message_is_explained_once_for_each_stack_in_a_watched_run(hos
     [said] = host.report(wire.REFUSED, 2, size, stack(5, 9))
     assert (type(said), why in said.text, f"{FILE}:5" in said.text) == (NodeSaid, True, True)
     assert host.report(wire.REFUSED, 2, size, stack(5, 9)) == []
+    assert "sent at" not in host.report(wire.REFUSED, 2, size, b"")[0].text
     host.is_watched = False
     assert host.report(wire.REFUSED, 2, size, stack(6)) == []
 

@@ -221,6 +221,15 @@ def test_shipped_editions_know_the_misspelled_parameter() -> None:
     assert editions.get_local_names(mark) == {2: "hearbeat"}
 
 
+@pytest.mark.parametrize("order", [1, -1])
+def test_each_class_is_compared_with_its_own_edition(publish, order):
+    old = {"stdincludes.h": "a; b; c; d;", "Log.h": "int e;", "Log.cpp": "f; g;"}
+    new = {"stdincludes.h": "", "Log.h": "long e;", "Log.cpp": "h; i;"}
+    publish(**dict([("old", old), ("new", new)][::order]))
+    mixed = NodeSources("MP1Node.cpp", {**new, "stdincludes.h": old["stdincludes.h"]})
+    assert restore_framework(mixed) == Restored(mixed)
+
+
 FRAMEWORK = {"stdincludes.h": "", "EmulNet.h": ORIGINAL}
 
 

@@ -49,6 +49,7 @@ REFUSED = False, False
         ("create+ delete+", None, REFUSED, RIGHT),
         ("create+ delete+", True, (), RIGHT),  # one replica has missed the delete
         ("create+ delete- delete+", None, (), RIGHT),
+        ("delete- delete-", None, (), RIGHT),
         ("create+ delete+ create+", None, (), WRONG),
         ("create+", None, REFUSED, WRONG),
         ("create+", True, REFUSED, WRONG),  # the replicas may be new ones
@@ -97,6 +98,23 @@ def test_a_result_with_another_key_is_unclear_and_silence_is_a_timeout(is_logged
     if is_logged:
         log.end(read, False, key="")
     assert log.result(read) == result
+
+
+def test_a_create_that_a_quorum_refuses_leaves_its_key_absent() -> None:
+    log = Log(False)
+    log.end(log.start("create"), False, REFUSED)
+    log.end(read := log.start("read"), False)
+    assert log.result(read) == RIGHT
+
+
+@pytest.mark.parametrize("last", ["create", "delete"])
+def test_a_create_and_a_delete_that_overlap_leave_the_key_uncertain(last) -> None:
+    log = Log(None)
+    numbers = {kind: log.start(kind) for kind in ("create", "delete")}
+    for kind in sorted(numbers, key=lambda kind: kind == last):
+        log.end(numbers[kind], True)
+    log.end(read := log.start("read"), False)
+    assert log.result(read) == UNCLEAR
 
 
 @pytest.mark.slow
