@@ -97,3 +97,11 @@ def test_time_is_logged_before_any_line_of_the_store_unless_peer_1_has_left(even
     log = log_of([start(1, 1), PeerLeft(2, leaver), event, TickEnded(500, 0, 0, 0)])
     is_time = [text == "@@time=500" for text in messages(log)[2:]]
     assert is_time == ([False] if leaver == 1 else [True, False])
+
+
+def test_every_line_of_an_added_operation_of_the_built_in_store_is_marked():
+    events = [request(2, 1, "read", is_uncounted=True), request(2, 2, "read", key="tested")]
+    events += [ReplicaAnswered(3, 1, "read", "k", "v", 2, True), answer(4, 1, "read")]
+    events.append(answer(4, 2, "read", key="tested"))
+    is_marked = ["(added)" in text for text in messages(log_of(events))]
+    assert is_marked == [True, False, True, True, False]

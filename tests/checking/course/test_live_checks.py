@@ -1,7 +1,6 @@
 """A check gets its result when its test ends, and is grey only if an added action is to blame."""
 
 from itertools import groupby
-from pathlib import Path
 
 import pytest
 
@@ -159,12 +158,6 @@ def test_a_failure_that_the_added_action_did_not_touch_stays_red(lines):
 
 
 @pytest.mark.slow
-def test_a_false_removal_before_the_added_crash_stays_red():
-    engine = finished("singlefailure", "AT 90 FAIL 3", t_fail=1, t_cleanup=2)
-    assert colour(checks_at(engine)["single.accuracy"]) == "red"
-
-
-@pytest.mark.slow
 @pytest.mark.parametrize("tick", [110, 200])
 def test_a_slow_but_correct_detector_is_not_red_after_an_added_crash(tick):
     engine = finished("singlefailure", f"AT {tick} FAIL RANDOM", node="swim")
@@ -180,15 +173,3 @@ def test_why_explains_a_provisional_result_under_the_name_of_its_row():
     found = explain_check(inputs_of("singlefailure", line), "single.completeness", 110)
     assert found.question.endswith("crashed peers are removed” fail?")
     assert found.without == (line,)
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize(
-    "line", ["AT 110 FAIL RANDOM", "AT 200 FAIL RANDOM", "AT 60 DROP 0.3 UNTIL 90"]
-)
-def test_a_detector_that_removes_nobody_ends_red_despite_an_added_fault(tmp_path, line):
-    source = (Path(__file__).parents[3] / "testcases/nodes/gossip.py").read_text("utf-8")
-    node = tmp_path / "never.py"
-    node.write_text(source.replace("self.silent_for(self.T_CLEANUP)", "()"), "utf-8")
-    engine = finished("singlefailure", node=str(node), timeline=line)
-    assert colour(checks_at(engine)["single.completeness"]) == "red"

@@ -164,3 +164,16 @@ def test_a_sixth_crash_earns_no_extra_points_at_any_tick_of_a_run(lines, points)
         for check in section.checks:
             assert max(check.points, check.provisional_points) <= check.max
     assert [check.points for check in section.checks] == points
+
+
+@pytest.mark.parametrize(
+    ("test", "edition", "passed"),
+    [("single", "2014-first", False), ("drop", "2014-first", True), ("single", "2023", True)],
+)
+def test_repeated_join_costs_points_only_if_the_script_does_not_sort(test, edition, passed):
+    # Peer 2 logs two other members, so only the total of four different pairs can pass.
+    pairs = (1, 1), (1, 2), (2, 1), (2, 3), (1, 1)
+    log = read_log(
+        "".join(f" {peer}.0.0.0:0 [5] Node {other}.0.0.0:0 joined\n" for peer, other in pairs)
+    )
+    assert grade_membership(test, log, 2, edition=EDITIONS[edition])[0].check.passed == passed

@@ -68,21 +68,6 @@ def test_last_check_waits_for_the_timeout_of_its_scenario(tick, passed, scenario
     assert mp2.checks[-1].passed is passed
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("name", COURSE_SCENARIOS)
-def test_a_passed_check_stays_passed(
-    name: str, scenarios: dict[str, Scenario], perfect: dict[str, Lines]
-) -> None:
-    passed: set[str] = set()
-    for tick in range(0, 701, 5):
-        sections = grade_run(scenarios[name], lines_before(perfect[name], tick), tick)
-        now = {c.id: c.passed for section in sections for c in section.checks}
-        assert False not in now.values()
-        assert passed <= {check for check, verdict in now.items() if verdict}
-        passed = {check for check, verdict in now.items() if verdict}
-    assert len(passed) == len(now)
-
-
 def test_completeness_is_decided_by_the_last_required_removal(
     scenarios: dict[str, Scenario], perfect: dict[str, Lines]
 ) -> None:

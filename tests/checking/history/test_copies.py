@@ -189,6 +189,7 @@ RETURNED = [*DELETED, *spread(20, "old", 1)]
         ([*DELETED, *OUTAGE], []),
         (write(10, 2, None, (1,)), []),
         ([*write(10, 2, None, (1,)), *spread(12, "old", 2)], []),
+        ([*write(10, 2, None, (1,)), *spread(20, None, 1)], []),
         (RETURNED, [(25, "returned", 1)]),
         ([*RETURNED, *spread(20, None, 4)], []),
         ([*DELETED, crash(15, 1), crash(15, 2), *spread(20, "old", 3)], []),

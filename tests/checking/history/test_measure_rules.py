@@ -314,6 +314,7 @@ BACK = [event for peer in (1, 2, 3) for event in (start(20, peer), copied(20, pe
         ([crash(10, 3), copied(12, 4), *write(20, 2, "new", (1,), outcome="timeout")], (2, 0, 0)),
         (OUTAGE, (None, 1, 1)),
         ([*OUTAGE, *BACK], (10, 0, 0)),
+        ([*OUTAGE, request(15, 2, "read"), *BACK], (10, 0, 0)),
         ([*OUTAGE, *BACK[:2]], (None, 1, 0)),
         ([*OUTAGE, start(15, 1), *write(20, 2, "new", (1, 4, 5))], (None, 1, 1)),
         ([*OUTAGE, request(20, 2, "delete")], (None, 1, 1)),
@@ -325,11 +326,14 @@ def test_recovery_lasts_until_each_key_has_three_current_copies(events, expected
     assert numbers == {"recovery": ticks, "unrecovered": unrecovered, "lost_keys": lost}
 
 
-@pytest.mark.parametrize(("has_versions", "unrecovered"), [(True, 1), (False, 0)])
+@pytest.mark.parametrize(
+    ("has_versions", "value", "version", "unrecovered"),
+    [(True, "old", 0, 1), (False, "old", 0, 0), (False, "new", 2, 0), (False, "any", 0, 1)],
+)
 def test_equal_value_with_an_older_version_is_a_copy_only_if_versions_are_inferred(
-    has_versions, unrecovered
+    has_versions, value, version, unrecovered
 ):
-    events = [*OLD, crash(10, 3), copied(12, 4, "old", 0)]
+    events = [*OLD, crash(10, 3), copied(12, 4, value, version)]
     numbers = measure(measures.recovery, events, peers=4, has_versions=has_versions)
     assert numbers["unrecovered"] == unrecovered
 

@@ -53,6 +53,12 @@ def test_batch_of_messages_equals_its_single_messages(columns):
     assert messages == [traced_message(event, number) for number in (0, 1)]
 
 
+def test_tracker_follows_only_the_selected_messages_of_a_batch():
+    event = sent(0, (1, 2), (2, 3))
+    messages = MessageTracker(lambda event: [1]).on_tick(tick_of(0, [event])).sent
+    assert messages == [traced_message(event, 1)]
+
+
 def test_each_message_arrives_once_unless_it_is_lost():
     events = [
         sent(1, (1, 2), layer="membership"),

@@ -101,3 +101,9 @@ def test_attributes_become_null_when_their_peer_leaves():
     tracker = feed([AttributeTracker([])], [*become(0, "a", (1, 2)), PeerLeft(4, 2)])
     changes = [(change.tick, change.peer, change.name, change.value) for change in tracker.changes]
     assert changes == [(0, 1, "role", "a"), (0, 2, "role", "a"), (4, 2, "role", None)]
+
+
+def test_recorded_attribute_stays_recorded_once_the_limit_of_attributes_is_reached():
+    many = NodeChanged(0, 1, {f"a{number}": 0 for number in range(21)})
+    changes = feed([AttributeTracker([])], [many, NodeChanged(1, 1, {"a20": 1, "a0": 1})]).changes
+    assert [change.name for change in changes] == [f"a{number}" for number in (*range(20), 0)]

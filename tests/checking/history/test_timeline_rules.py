@@ -37,6 +37,7 @@ from ringscope.events import (
     PeerLeaving,
     PeerLeft,
     TickEnded,
+    _RepliesChanged,
 )
 
 WITHIN = Interruption("tick", "node.py:7", "ping", [1])
@@ -224,3 +225,39 @@ def test_updates_of_a_history_add_up_to_all_its_lists():
         assert parts == getattr(full, name) != ()
     assert [update.series.start for update in updates] == list(range(9))
     assert builder.last_mark == full.marks[-1].tick
+
+
+def test_series_counts_lost_messages_as_sent_and_starts_at_the_first_tick():
+    series = feed([HistoryBuilder()], [TickEnded(7, sent=6, received=5, lost=1)]).full().series
+    assert (series.start, series.sent, series.received, series.lost) == (7, (7,), (5,), (1,))
+
+
+def periods_of(*events):
+    history = feed([HistoryBuilder()], with_ticks([*group(), *events], 12)).full()
+    return [(each.kind, each.began, each.ended, each.ending) for each in history.faults]
+
+
+@pytest.mark.parametrize(
+    ("events", "first", "ending"),
+    [
+        ([healed(8, "4 DROP 0.1 UNTIL 8"), began("8 DROP 0.2")], "4 DROP 0.1 UNTIL 8", "over"),
+        ([healed(8, "4 DROP 0.1"), began("8 DROP 0.2")], "4 DROP 0.1", "replaced"),
+        ([healed(8, "4 DROP 0.1"), began("8 PAUSE 1"), began("8 DROP 0.2")],
+         "4 DROP 0.1", "replaced"),
+        ([healed(8, "4 DROP 0.1"), began("8 PAUSE 1")], "4 DROP 0.1", "over"),
+        ([healed(8, "8 DROP 0.1")], "8 DROP 0.1", "over"),
+        ([crash(8, 2), healed(8, "4 PAUSE 2")], "4 PAUSE 2", "crashed"),
+        ([crash(8, 3), healed(8, "4 PAUSE 2")], "4 PAUSE 2", "over"),
+        ([crash(8, 2), healed(8, "4 SKEW 2 BY 3")], "4 SKEW 2 BY 3", "over"),
+    ],
+)  # fmt: skip
+def test_period_of_a_lasting_fault_says_what_ended_it(events, first, ending):
+    assert periods_of(began(first), *events)[0] == ("lasting", began(first).tick, 8, ending)
+
+
+def test_reported_replies_change_an_operation():
+    tracker = feed([OperationTracker()], [request(0, 1, "read")])
+    tracker.changed.clear()
+    replies = (Hop(1, 2, 1),)
+    feed([tracker], [_RepliesChanged(1, [(1, replies, ()), (9, (), ())])])
+    assert (list(tracker.changed), tracker.operations[1].replies) == ([1], replies)

@@ -37,6 +37,7 @@ PAUSED = [crash(5, 3), began("5 PAUSE 2")]
         ([crash(5, 3), began("5 PAUSE 2 UNTIL 50")], None),
         ([crash(5, 3), began("5 DROP 0.9")], None),
         ([began("5 PARTITION 1 | 2,3")], None),
+        ([began("5 CUT BETWEEN 1 AND OTHERS")], None),
         (
             [began("5 PARTITION 1 | 2 | 3")],
             Wait([2, 3], "quorum", [], True, paused=[], is_cut=True),
