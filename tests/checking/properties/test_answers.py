@@ -5,10 +5,12 @@ from tests.checking.properties.scripts import check, events_of, node, store
 
 from ringscope.checking.properties.answers import AnswerTracker
 from ringscope.checking.properties.key_histories import KeyHistoryBuilder
+from ringscope.checking.properties.linearizability import LinearizabilityMonitor
 from ringscope.checking.properties.single_copy import REFUSED, Call, apply_call
 from ringscope.checking.properties.store import describe_quorum_gap
 from ringscope.checking.properties.wrong_answers import MAX_WRONG_ANSWERS, check_answers
 from ringscope.simulation.observed_run import EventDispatcher
+from ringscope.workloads.checker import TooHardError
 from ringscope.workloads.declared import DeclaredWorkload
 from ringscope.workloads.shipped import GCounter, LinKv
 
@@ -68,6 +70,21 @@ def test_first_wrong_answer_stays_the_violation_and_names_the_faults_of_its_time
 def test_quorums_of_four_replicas_must_overlap_for_reads_and_for_writes(read, write, may_miss):
     settings = f"REPLICAS: 4\nREAD_QUORUM: {read}\nWRITE_QUORUM: {write}"
     assert bool(describe_quorum_gap(store(peers=4, settings=settings))) == may_miss
+
+
+def test_key_that_is_too_hard_to_check_does_not_hide_a_wrong_answer_about_another(monkeypatch):
+    contradiction = LinearizabilityMonitor.contradiction
+
+    def give_up_once(monitor):
+        if len(monitor.order()) == 3:
+            raise TooHardError
+        return contradiction(monitor)
+
+    monkeypatch.setattr(LinearizabilityMonitor, "contradiction", give_up_once)
+    script = "1-2 create k a; 3-4 read k a; 5-6 read k a; 7-8 read k b; 9-10 read j b"
+    checked = check("consistency", script)
+    assert checked.statuses == {0: "unchecked", 4: "holds", 6: "open", 10: "violated"}
+    assert (checked.at(6).kind, checked.last.key) == ("too-hard", "j")
 
 
 def calls_of(*steps):
@@ -187,3 +204,10 @@ def test_history_of_a_key_shows_only_what_was_known_before_a_tick(scenario, tick
 def test_history_shows_the_faults_that_began_before_a_tick(tick, periods):
     found = histories("10 begin PAUSE 1; 20 end", store(), tick).disturbances
     assert [(d.since, d.until) for d in found if d.does != "starts"] == periods
+
+
+def test_call_of_a_workload_has_the_answer_as_its_value_even_if_it_writes():
+    run = events_of("10-12 write 1 = 7", REGISTER)
+    start, end = (event for event in run if hasattr(event, "transaction"))
+    call = Call.from_event(start).completed(end)
+    assert (call.value, call.started, call.ended, call.observes) == ("7", 10, 12, False)

@@ -177,6 +177,7 @@ def test_plain_liveness_condition_that_relapses_gets_a_warning(tick, recovery, i
         ("21 begin PAUSE 1", DueRecord(True, False)),
         ("5 begin PAUSE 1; 179 end", DueRecord(True, False)),
         ("5 begin PAUSE 1; 180 end", DueRecord(False, False)),
+        ("5 begin PAUSE 1; 170 end; 179-180 read k", DueRecord(False, False)),
         ("5 crash 3", DueRecord(True, True)),
         ("5 crash 3; 10 start 3", DueRecord(True, False)),
         ("5 crash 3; 50 start 3", DueRecord(True, True)),

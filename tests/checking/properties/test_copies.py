@@ -126,6 +126,7 @@ def test_write_is_lost_when_no_disk_message_or_log_can_bring_it_back(script, sce
         ("10-12 create k a on 2; 20-22 delete k on 2", "holds"),
         ("10-12 create k a on 1; 20-22 delete k on 2", "open"),
         ("5-7 delete k on 2; 20-22 create k a on 2", "open"),
+        ("10-12 create k a; 11 store 1 k a", "holds"),
         ("10-12 create k a on 2 timeout", "unchecked"),
         ("10-12 create k a on 2 failure", "unchecked"),
     ],

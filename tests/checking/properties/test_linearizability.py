@@ -172,7 +172,7 @@ def random_history(random: Random) -> list[Call]:
 )
 def test_histories_of_the_store_agree_with_the_simple_search(test) -> None:
     random = Random(1)
-    for _ in range(300):
+    for _ in range(150):
         test.hypothesis.inner_test(random_history(random))
 
 

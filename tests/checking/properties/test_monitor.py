@@ -13,6 +13,7 @@ from ringscope.checking.properties import (
 )
 from ringscope.checking.properties.evidence import Requests, find_unproven, lacking_evidence
 from ringscope.checking.properties.store import Durability
+from ringscope.events import ActionRejected
 from ringscope.peers.python.assumptions import Assumptions
 from ringscope.simulation.faults.registry import parse_line
 from ringscope.simulation.scenario import ScenarioError
@@ -173,6 +174,17 @@ def test_fault_or_operation_without_effect_is_reported_at_the_end(lines, script,
     assert checked.statuses == ({99: "unchecked"} if words else {})
     assert [mark.kind for mark in checked.marks] == (["never-struck"] if words else [])
     assert words is None or words in checked.last.text
+
+
+@pytest.mark.parametrize(
+    ("reasons", "ending"), [(6, "Reason 6."), (8, "Reason 6. 2 more faults never took effect.")]
+)
+def test_at_most_six_reasons_for_faults_without_effect_are_listed(reasons, ending):
+    rejected = [
+        ActionRejected(tick, parse_line(f"AT {tick} FAIL 1"), f"Reason {tick}.")
+        for tick in range(1, reasons + 1)
+    ]
+    assert check("faults", "", extra=rejected).last.text.endswith(ending)
 
 
 # --- evidence -------------------------------------------------------------------------------------

@@ -109,3 +109,18 @@ def test_store_starts_when_three_founders_list_each_other_or_after_t_cleanup(scr
 def test_crash_of_all_founders_is_an_outage_even_if_they_are_few(crashed, has_happened):
     script = f"0 start 1,2,3,4; 0 list 1,2 1,2; 5- read k; 30 crash {crashed}"
     assert outages_after(script, is_formed=False).has_happened == has_happened
+
+
+@pytest.mark.parametrize(
+    ("script", "has_doubts"),
+    [
+        ("10 crash 4; 20 restart 4", False),
+        ("10 crash 4; 20 start 4", True),
+        ("10 left 4", True),
+        (f"10 crash 4; 20 start 4; {SERVED}", False),
+    ],
+)
+def test_lost_disk_or_departure_stays_on_record_until_the_store_works(script, has_doubts):
+    outages = outages_after(script)
+    assert outages.has_doubts == has_doubts
+    assert not outages.awaited_founders(0)

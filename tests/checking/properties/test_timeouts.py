@@ -30,6 +30,10 @@ REASONS = {
         "16-18 create k a; 100-104 read k timeout",
         "15-17 create k a; 100-104 read k timeout",
     ),
+    "a group is quiet after 85 ticks": (
+        f"{replaced(16)}; 100-104 read k timeout",
+        f"{replaced(15)}; 100-104 read k timeout",
+    ),
     "a rival's lease lasts four ticks": (
         "85-87 update k b; 100-109 read k timeout",
         "84-87 update k b; 100-109 read k timeout",
