@@ -1,4 +1,4 @@
-"""Writes small programs, and plays them."""
+"""Fixtures that write small programs, run them, and reset the virtual system."""
 
 from textwrap import dedent, indent
 from types import SimpleNamespace
@@ -10,10 +10,6 @@ from ringscope.events import NodeFailed, NodePrinted, NodeSaid
 
 #: What every small program begins with; lines in the tests count from the next one, which is 2.
 IMPORTS = "import asyncio, json, os, queue, random, select, socket, sys, threading, time\n"
-
-
-def pytest_itemcollected(item):
-    item.add_marker("slow")  # each starts processes
 
 
 @pytest.fixture(autouse=True)
@@ -54,3 +50,13 @@ def run_program():
         )
 
     return run_program
+
+
+@pytest.fixture
+def guest(monkeypatch):
+    """Make this process peer 1 of three, without patching its standard library."""
+    from tests.peers.programs import virtual  # Windows cannot import it.
+
+    virtual.start(monkeypatch)
+    yield
+    virtual.stop()

@@ -16,6 +16,8 @@ from ringscope.peers.programs.guess import guess_class
 from ringscope.simulation.inputs import RunInputs
 from ringscope.support.testcases import TESTCASES_DIR
 
+pytestmark = pytest.mark.slow
+
 BUG = '(known["status"] == "alive" and beat > known["beat"])'
 
 

@@ -8,6 +8,8 @@ from ringscope import hunt
 from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.cli import main
 
+pytestmark = pytest.mark.slow
+
 #: Peer 1 drops a peer after the first number of silent seconds, and the others after the second.
 BEATING = """
     members, silence = {}, float(sys.argv[2 + (sys.argv[1] != "1")])

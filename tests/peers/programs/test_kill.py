@@ -10,6 +10,8 @@ import pytest
 
 import ringscope as rs
 
+pytestmark = pytest.mark.slow
+
 #: The victim reads from no connection, and never accepts the last one.
 VICTIM = """
 def victim(host, port):

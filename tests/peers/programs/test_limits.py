@@ -6,6 +6,8 @@ from click.testing import CliRunner
 import ringscope as rs
 from ringscope.cli import main
 
+pytestmark = pytest.mark.slow
+
 
 @pytest.mark.parametrize(
     ("call", "limit"),

@@ -13,6 +13,8 @@ from ringscope.cli import main
 from ringscope.peers.programs import machine
 from ringscope.support.system.isolation import has_bubblewrap
 
+pytestmark = pytest.mark.slow
+
 UDP = "socket.socket(type=socket.SOCK_DGRAM)"
 
 

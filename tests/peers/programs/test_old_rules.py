@@ -2,6 +2,8 @@
 
 import pytest
 
+pytestmark = pytest.mark.slow
+
 PREAMBLE = """
 def udp():
     sock = socket.socket(type=socket.SOCK_DGRAM)

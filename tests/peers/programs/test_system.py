@@ -11,6 +11,8 @@ import pytest
 import ringscope as rs
 from ringscope.peers.programs import incarnation, machine
 
+pytestmark = pytest.mark.slow
+
 BOTH_WAYS = Path(__file__).with_name("both_ways.py")
 #: Further interpreters with greenlet, separated as in `PATH`.
 PYTHONS = [sys.executable, *filter(None, os.environ.get("RINGSCOPE_TEST_PYTHONS", "").split(":"))]
