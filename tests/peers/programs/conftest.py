@@ -7,6 +7,8 @@ import pytest
 
 import ringscope as rs
 from ringscope.events import NodeFailed, NodePrinted, NodeSaid
+from ringscope.peers.programs import code
+from ringscope.peers.programs.trial import Pace
 
 #: What every small program begins with; lines in the tests count from the next one, which is 2.
 IMPORTS = "import asyncio, json, os, queue, random, select, socket, sys, threading, time\n"
@@ -60,3 +62,22 @@ def guest(monkeypatch):
     virtual.start(monkeypatch)
     yield
     virtual.stop()
+
+
+@pytest.fixture
+def with_pace(monkeypatch):
+    """Replace the trial run by a given result. The returned list gets the trial's arguments."""
+
+    def with_pace(tick_ms=100, **measured):
+        trials = []
+
+        def measure(*arguments):
+            trials.append(arguments)
+            return Pace(tick_ms, **measured)
+
+        monkeypatch.setattr(code, "measure", measure)
+        monkeypatch.setattr(code, "_PACES", {})
+        monkeypatch.setattr(code, "_pace_folders", list)
+        return trials
+
+    return with_pace

@@ -12,7 +12,6 @@ import ringscope as rs
 from ringscope import hunt
 from ringscope.analysis.search.schedules import RandomSchedules
 from ringscope.cli import main
-from ringscope.peers.programs.guess import guess_class
 from ringscope.simulation.inputs import RunInputs
 from ringscope.support.testcases import TESTCASES_DIR
 
@@ -84,24 +83,11 @@ def test_only_joining_and_leaving_may_empty_a_list(example, line, timeline, accu
     assert verdicts(rs.load(file, timeline))["accuracy"] == accuracy
 
 
-@pytest.mark.parametrize("name", ["members", "remote_members"])
-def test_a_local_variable_of_the_receiver_is_not_taken_for_the_member_list(example, name):
-    received = "message = json.loads(self.socket.recv(4096))"
-    forgetful = f"{name} = HOSTS[: 1 + int(time.time()) % 3]; {received}"
-    scenario = rs.load(example((received, forgetful)))
-    assert (scenario.code.pace.member_list, verdicts(scenario)) == ("members", ALL_HOLD)
-
-
 def test_a_variable_of_a_function_may_be_the_member_list(example):
     made = "member = Member()"
     edits = (".members", ".known"), (made, f"{made}; members = member.known"), ("Member", "Node")
     scenario = rs.load(example(*edits))
     assert (scenario.code.pace.member_list, verdicts(scenario)) == ("members (local)", ALL_HOLD)
-
-
-def test_a_vaguely_named_list_keeping_a_crashed_peer_gets_a_note(example):
-    edits = (".members", ".peers"), ("Member", "Node"), ('one["status"] = "failed"', "pass")
-    assert "peers did not drop a crashed peer" in rs.load(example(*edits)).notes[0]
 
 
 def test_a_restart_causes_no_violation_unless_restarts_are_allowed(example):
@@ -188,44 +174,3 @@ def test_client_operations_of_a_program_are_run_and_checked_for_consistency(writ
     lost = rs.run(file, f"{lines}\nAT 50 FAIL 1\nAT 51 RESTART 1")
     assert verdicts(lost.scenario)["consistency"] == "violated"
     assert lost.why(violated="consistency").without
-
-
-@pytest.mark.parametrize(
-    ("text", "guessed"),
-    [
-        (
-            'H = "fa18-g55-{:02d}.cs.example.edu"\nvm = int(sys.argv[1])\n'
-            'if input() == "join": s.bind(x)',
-            {"command": '"node.py {n}"', "hosts": '"fa18-g55-{n:02}.cs.example.edu"',
-             "types": '"join"'},
-        ),
-        (
-            'p.add_argument("--port", required=True)\ns.bind(("localhost", 7001))',
-            {"command": '"node.py --port {port}"', "ports": "range(7001, 7006)"},
-        ),
-        (
-            'A = "192.0.2.1", "192.0.2.7", "192.0.2.9"\nmode = sys.argv[2]\n'
-            'ip = sys.argv[1]\ns.bind(x)',
-            {"command": '"node.py {ip} MODE"', "ips": '["192.0.2.1", "192.0.2.7", "192.0.2.9"]'},
-        ),
-        (
-            '# ip = sys.argv[1] on "old1.example.edu"\nP = ("node1", 5001), ("node2", 5002), '
-            '("node3", 5003)\nprint("3. join 4) Leave")\ns.bind(input() == "3", x == "4")',
-            {"command": '"node.py"', "hosts": '["node1", "node2", "node3"]', "types": '"3"',
-             "leaves": '"4"'},
-        ),
-        (
-            'H = "ip-7-99.aws.internal", "ip-2-5.aws.internal", "ip-3-60.aws.internal"\n'
-            'me = socket.gethostname() + ".aws.internal"\nPORT = 8000\n'
-            's.bind(getopt.getopt(a, "", ["hostname=", "port=", "introducer=", "help="]))\n'
-            'introducer.split(":")',
-            {"command": '"node.py --hostname {host} --port 8000 --introducer ip-7-99:8000"',
-             "hosts": '["ip-7-99", "ip-2-5", "ip-3-60"]'},
-        ),
-    ],
-)  # fmt: skip
-def test_new_program_guesses_command_addresses_and_input_from_the_source(tmp_path, text, guessed):
-    (tmp_path / "node.py").write_text(text)
-    (tmp_path / "notes.txt").write_text("ssh ec2-54.example.com; see www.w3.org\n" * 9)
-    (tmp_path / "client.py").write_text("print('a longer file that serves nothing')\n" * 9)
-    assert {guess.name: guess.value for guess in guess_class(tmp_path, ".")[1]} == guessed

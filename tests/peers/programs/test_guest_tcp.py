@@ -408,6 +408,17 @@ def test_waitall_waits_for_all_bytes_or_the_end_unless_there_is_a_timeout(timeou
     assert ended[0] == data
 
 
+def test_waitall_may_wait_for_more_than_the_receive_buffer_holds(monkeypatch):
+    monkeypatch.setattr(tcp, "_UNREAD", 2)
+    a, b = connected(HERE)
+    b.setblocking(True)
+    ended = in_thread(b.recv, 4, MSG_WAITALL)
+    for part in b"ab", b"cd":
+        a.send(part)
+    elapse(0.1)
+    assert ended[0] == b"abcd"
+
+
 def test_fewer_bytes_than_the_low_water_mark_are_refused():
     a, b = connected(HERE, SO_RCVLOWAT=3)
     a.send(b"ab")

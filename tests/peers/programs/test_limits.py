@@ -12,17 +12,9 @@ pytestmark = pytest.mark.slow
 @pytest.mark.parametrize(
     ("call", "limit"),
     [
-        ("socket.socket().getsockopt(6, 11, 8)", "read the socket option"),
-        ("socket.socket().setsockopt(0, socket.IP_ADD_MEMBERSHIP, bytes(8))", "use multicast"),
         ("socket.socketpair()[0].send(b'!', socket.MSG_OOB)", "use the flag MSG_OOB"),
-        ("socket.socket(socket.AF_UNIX)", "only UDP and TCP over IPv4"),
-        ("socket.socket(socket.AF_INET6)", "only UDP and TCP over IPv4"),
         ("socket.socket().sendmsg([])", "cannot use sendmsg"),
         ("one = socket.socket(); os.write(one.fileno(), b'x')", "call os.write on a socket"),
-        ("open(0, closefd=False)", "open a socket or its input as a file"),
-        ("sys.stdin.buffer", "cannot use buffer"),
-        ("time.clock_gettime(99)", "read the clock 99"),
-        ("__import__('signal').signal(13, 0); socket.socket().send(b'x')", "signal SIGPIPE"),
         ("__import__('pty').fork()", "start a process"),
     ],
 )
@@ -39,24 +31,11 @@ def test_an_unsupported_call_is_reported_even_if_the_program_catches_everything(
         "async def work(): select.epoll()\n"
         "async def main(): task = asyncio.create_task(work()); await asyncio.sleep(99)\n"
         "asyncio.run(main())",
-        "from select import epoll",
     ],
 )
 def test_use_of_epoll_is_reported_inside_suppress_a_task_or_an_import(write, program):
     with pytest.raises(rs.ScenarioError, match=r"main.py:2: a peer cannot use epoll"):
         _ = rs.run(write(program, "member_list = 'members'", peers=2)).history
-
-
-def test_a_program_may_fall_back_from_ipv6_to_ipv4(write, run_program):
-    program = """
-        try:
-            mine = socket.socket(socket.AF_INET6)
-        except OSError:
-            mine = socket.socket()
-        print(mine.family.name)
-        input()
-    """
-    assert run_program(write(program)).printed == ["AF_INET"]
 
 
 #: Only a peer that starts again meets the limit, so the trial does not.

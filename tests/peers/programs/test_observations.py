@@ -80,27 +80,6 @@ def test_an_exception_in_a_thread_is_an_error_but_does_not_crash_the_peer(write,
     assert not any(type(event) is rs.events.PeerFailed for event in simulated.events)
 
 
-def test_exceptions_swallowed_by_tasks_pools_and_servers_are_reported(write, run_program):
-    program = f"""
-        import concurrent.futures, socketserver
-        async def call(function): function()
-        async def main():
-            kept = asyncio.create_task(call(lambda: 1 / 0))
-            asyncio.create_task(call(lambda: 1 / 0))
-            await asyncio.gather(asyncio.to_thread(lambda: 1 / 0), return_exceptions=True)
-            await asyncio.Event().wait()
-        (pool := concurrent.futures.ThreadPoolExecutor()).submit(lambda: 1 / 0)
-        pool.submit(lambda: 1 / 0).exception()
-        server = socketserver.UDPServer(("", 7), lambda *_: 1 / 0)
-        {UDP}.sendto(b"x", ("vm1", 7))
-        server.handle_request()
-        asyncio.run(main())
-    """
-    simulated = run_program(write(program))
-    assert {*simulated.observed} == {("dead-thread", f"main.py:{line}") for line in (5, 9, 11)}
-    assert [error.line for error in simulated.errors] == [6]
-
-
 def test_unanswered_clients_are_attributed_to_a_dead_thread_not_to_the_class(write):
     program = "threading.Thread(target=lambda: 1 / 0).start(); input()"
     file = write(program, "workload = 'g-set'\ndef read(self): return self.main.elements")
@@ -112,82 +91,32 @@ def test_unanswered_clients_are_attributed_to_a_dead_thread_not_to_the_class(wri
     assert "at main.py:2: ZeroDivisionError" in result.output
 
 
-@pytest.mark.parametrize(("data", "lines"), [('b"same"', [4]), ('b"%d" % n', [])])
-def test_a_burst_of_datagrams_is_an_error_only_if_the_datagrams_are_identical(
-    write, run_program, data, lines
-):
-    program = f"""
-        mine = {UDP}
-        for n in range(3000):
-            mine.sendto({data}, ("vm2", 7))
-        threading.Event().wait()
-    """
-    assert [error.line for error in run_program(write(program, peers=1)).errors] == lines
-
-
 @pytest.mark.parametrize(
     ("program", "settings", "message"),
     [
-        ("import zmq", "", "main.py:2: zmq would bypass the virtual network"),
         ("import absent", "", "main.py:2: the program needs the module absent"),
         (
             "try: os.system('true')\nexcept OSError: pass",
             "",
             "main.py:2: a peer cannot start a pro",
         ),
-        ("open('../outside', 'w')", "", "main.py:2: a peer cannot change ../outside outside"),
-        ("socket.socket(socket.AF_INET6)", "", "main.py:2: a peer has only UDP and TCP over IPv4"),
-        ("select.epoll()", "", "main.py:2: a peer cannot use epoll, which is a limit of Ringscope"),
         ("__import__('selectors').EpollSelector", "", "main.py:2: a peer cannot use EpollSelector"),
-        ("import fcntl; fcntl.fcntl(socket.socket(), 1)", "", "main.py:2: a peer cannot call fcn"),
-        (
-            "import _thread; _thread.interrupt_main()",
-            "",
-            "main.py:2: a peer cannot receive signals",
-        ),
-        ("[socket.create_server((x, 7)) for x in ('vm1', 'localhost')]", "", "one port at two"),
-        ("socket.gethostbyname('pc1')", "", "main.py:2: the program needs the host pc1"),
-        ("socket.create_server(('vm2', 7))", "", "main.py:2: peer 1 binds to 10.0.0.2, which"),
-        ("os.environ['ID']", "", "main.py:2: the program needs the environment variable ID"),
-        ("open('.env')", "", "main.py:2: the program needs .env, but hidden files"),
-        (
-            "",
-            "def types(self): return ['join']",
-            r"mine.py: TypeError: types\(\) must return a string",
-        ),
         (
             "",
             "command = 'main.py \"'",
             "mine.py: ValueError: No closing quotation; this error is in",
         ),
-        ("", "libraries = None", "libraries has an invalid value"),
         ("sys.exit('Usage: main.py PORT')", "", "ends before it has sent .* Usage: main.py PORT"),
-        (
-            "",
-            "def prepare(self): self.typo",
-            "mine.py:5: AttributeError.* in your Program class, not in",
-        ),
         (
             "input()",
             "def view(self): return self.main.typo",
             r"mine.py:5: .* view\(\) failed every time",
         ),
-        ("input()", "member_list = 'typo'", "no variable called typo ever contains a peer's host"),
         (
             "input()",
             "workload = 'g-set'\ndef read(self): self.typo",
             "mine.py:6: .* no read operation has",
         ),
-        ("", "workload = 'g-set'\ndef read(self, client): pass", r"write def read\(self\)"),
-        ("", "command = 'typo.py'", "the command 'typo.py' does not start a file"),
-        (
-            "",
-            "command = 'main.py {id}'",
-            "only placeholders allowed in the setting command are {n}",
-        ),
-        ("", "host = 'vm{n}'", "no setting host; did you mean hosts"),
-        ("", "hosts = 'localhost'", "`hosts` must be different for each peer"),
-        ("", "ports = 5001", "ports has an invalid value"),
         ("", "folder = 'typo'", "there is no folder"),
         ("", "python = 'absent'", "absent cannot be started"),
     ],

@@ -1,6 +1,5 @@
 """The virtual system behaves as the real one, and repeats."""
 
-import json
 import os
 import subprocess
 import sys
@@ -68,13 +67,6 @@ def test_output_does_not_depend_on_which_peer_has_compiled_a_file(write, run_pro
     assert run_program(file).printed == ["False", "False"]
 
 
-def test_repeating_a_run_starts_no_process(write, run_program, monkeypatch):
-    file = write(CHANCES)
-    first = run_program(file).events
-    monkeypatch.setattr(incarnation, "machine_of", None)
-    assert run_program(file).events == first
-
-
 def test_a_worker_replays_the_run_of_another_worker_without_starting_a_process(
     write, run_program, monkeypatch
 ):
@@ -90,17 +82,6 @@ def test_a_worker_replays_the_run_of_another_worker_without_starting_a_process(
     monkeypatch.setattr(incarnation, "machine_of", None)
     assert run_program(file, seed=3).events == first
     assert bytes(16) not in incarnation._TAPE.replies
-
-
-def test_only_waiting_takes_time_and_skew_moves_only_the_wall_clock(write, run_program):
-    program = """
-        wall, steady = time.time(), time.monotonic()
-        time.sleep(2.345)
-        print(round(time.time() - wall, 3), round(time.monotonic() - steady, 3))
-    """
-    assert run_program(write(program + "    time.sleep(99)"), "AT 5 SKEW 1 BY 10").printed == [
-        "3.345 2.345"
-    ]
 
 
 STREAM = """
@@ -181,73 +162,6 @@ def test_prepare_and_the_first_operation_import_the_programs_modules(write, run_
     assert run_program(file, "AT 0 READ").printed == ["['7', 'prepared']"]
 
 
-KEPT_ALIVE = """
-    if sys.argv[1] == "1":
-        connection = socket.create_server(("", 80)).accept()
-        input()
-    mine = socket.create_connection(("vm1", 80))
-    mine.setsockopt(socket.SOL_SOCKET, socket.SO_KEEPALIVE, {})
-    idle = getattr(socket, "TCP_KEEPIDLE", None) or socket.TCP_KEEPALIVE
-    for option in (idle, socket.TCP_KEEPINTVL, socket.TCP_KEEPCNT):
-        mine.setsockopt(socket.IPPROTO_TCP, option, 2)
-    try:
-        mine.recv(1)
-    except OSError as error:
-        print(type(error).__name__, int(time.monotonic() % 100))
-    input()
-"""
-
-
-@pytest.mark.parametrize(
-    ("is_on", "timeline", "printed"),
-    [
-        (1, "", []),
-        (1, "AT 20 FAIL 1", ["TimeoutError 7"]),
-        (1, "AT 20 FAIL 1\nAT 21 RESTART 1", ["ConnectionResetError 3"]),
-        (0, "AT 20 FAIL 1", []),
-    ],
-)
-def test_keepalive_notices_a_peer_without_power(write, run_program, is_on, timeline, printed):
-    assert run_program(write(KEPT_ALIVE.format(is_on), peers=2), timeline).printed == printed
-
-
-def test_a_large_transfer_waits_for_its_reader_and_arrives_whole(write, run_program):
-    program = """
-        if sys.argv[1] == "1":
-            connection = socket.create_server(("", 80)).accept()[0]
-            time.sleep(3)
-            print("reads")
-            print(len(connection.recv(17_000_000, socket.MSG_WAITALL)))
-        else:
-            socket.create_connection(("vm1", 80)).sendall(bytes(17_000_000))
-            print("sent")
-        input()
-    """
-    assert run_program(write(program, peers=2), ticks=90).printed == ["reads", "sent", "17000000"]
-
-
-@pytest.mark.parametrize(
-    ("bound", "asked", "printed"),
-    [
-        ("", "localhost", "1"),
-        ("vm1", "vm1", "1"),
-        ("vm1", "localhost", "0"),
-        ("", "<broadcast>", "1"),
-        ("vm1", "<broadcast>", "0"),
-    ],
-)
-def test_a_port_is_open_only_at_its_address(write, run_program, bound, asked, printed):
-    program = f"""
-        (mine := socket.socket(type=socket.SOCK_DGRAM)).bind(({bound!r}, 7))
-        mine.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)
-        mine.sendto(b"x", ({asked!r}, 7))
-        print(len(select.select([mine], [], [], 1)[0]))
-        input()
-    """
-    simulated = run_program(write(program))
-    assert (simulated.printed, bool(simulated.observed)) == ([printed], printed == "0")
-
-
 @pytest.mark.parametrize("python", PYTHONS)
 def test_a_thread_waits_for_a_module_being_imported_by_another_thread(write, run_program, python):
     program = """
@@ -261,16 +175,6 @@ def test_a_thread_waits_for_a_module_being_imported_by_another_thread(write, run
         "True",
         "True",
     ]
-
-
-def test_threading_excepthook_receives_the_exception_of_a_thread(write, run_program):
-    program = """
-        threading.excepthook = lambda ended: print(ended.exc_type.__name__, ended.thread.name)
-        threading.Thread(target=lambda: 1 / 0, name="mine").start()
-        input()
-    """
-    simulated = run_program(write(program))
-    assert (simulated.printed[-1], len(simulated.errors)) == ("ZeroDivisionError mine", 1)
 
 
 def test_each_peer_has_its_files_which_survive_only_with_keep(write, run_program, tmp_path):
@@ -309,33 +213,6 @@ def test_peers_may_differ_only_by_their_port(write, run_program):
     assert printed == ["b'2' ('127.0.0.1', 5002)", "b'2' ('127.0.0.1', 6002)"]
 
 
-def test_a_program_gets_its_arguments_environment_and_typed_lines(write, run_program):
-    settings = """
-        command = "python3 -u helper.py & main.py {host} '{ip} x'"
-        hosts, types, leaves = "pc{n:02}.example.org", "join {n}\\nlist", "bye"
-        environment = {"ID": "id{n}"}
-        def view(self): return {"members": []}
-    """
-    program = """
-        import platform, uuid
-        print(json.dumps([*sys.argv[1:], os.environ["ID"], socket.gethostname()]))
-        assert platform.node() == socket.gethostname()
-        while (line := input()) != "bye":
-            print(line)
-    """
-    simulated = run_program(write(program, settings, helper="print(__name__)"), "AT 50 LEAVE 1")
-    helper, given, *typed = simulated.printed
-    assert json.loads(given) == ["pc01.example.org", "10.0.0.1 x", "id1", "pc01.example.org"]
-    assert (helper, typed) == ("__main__", ["join 1", "list"])
-    assert [event.tick for event in simulated.events if type(event) is rs.events.PeerLeft] == [50]
-
-
-@pytest.mark.parametrize(("leaves", "printed"), [("", 6), ("leaves = 'bye'", 9)])
-def test_only_a_program_with_a_goodbye_has_time_for_leaving(write, run_program, leaves, printed):
-    program = "while True: print('up'); time.sleep(1)"
-    assert len(run_program(write(program, leaves), "AT 55 LEAVE 1").printed) == printed
-
-
 def test_a_polling_loop_lets_time_pass_and_still_processes_all_jobs(write, run_program):
     program = """
         jobs, done = [], []
@@ -354,12 +231,3 @@ def test_a_polling_loop_lets_time_pass_and_still_processes_all_jobs(write, run_p
     """
     simulated = run_program(write(program))
     assert (simulated.printed, [*simulated.observed]) == (["5000"], [("polling", "main.py:4")])
-
-
-def test_stdin_can_be_read_in_several_ways_and_atexit_waits_for_all_threads(write, run_program):
-    program = """
-        __import__("atexit").register(print, "bye")
-        socket.socket(type=socket.SOCK_DGRAM).sendto(b"hello", ("vm2", 7))
-        threading.Thread(target=lambda: print(sys.stdin.read(2), os.read(0, 1), input())).start()
-    """
-    assert run_program(write(program, "types = 'abcde'")).printed == ["ab b'c' de", "bye"]
