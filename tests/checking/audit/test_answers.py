@@ -2,6 +2,7 @@
 
 import pytest
 from tests.checking.audit.conftest import COURSE, report_on, verdict_on
+from tests.checking.audit.stores import store_variant
 
 import ringscope as rs
 from ringscope.analysis.runs.engine import RunEngine
@@ -110,3 +111,10 @@ def test_a_group_that_forms_late_without_its_introducer_is_never_broken():
     engine.finish()
     results = {engine.grade(tick, False).tolerance.result for tick in range(1, 251)}
     assert results == {"unchecked", "survived"}
+
+
+def test_a_key_whose_replicas_leave_after_a_write_is_lost_with_their_state(tmp_path):
+    text = "MAX_NNB: 9\nTICKS: 40\nAT 26 CREATE coffee old VIA 8\nAT 29 READ coffee VIA 8\n"
+    text += "".join(f"AT 28 LEAVE {peer}\n" for peer in (1, 6, 9))
+    report = report_on(text, node=store_variant(tmp_path, "correct"))
+    assert (report.result, report.limit) == ("beyond_limits", "lost-newest")

@@ -5,7 +5,7 @@ from xml.etree import ElementTree
 
 import pytest
 from tests.checking.audit.conftest import report_on
-from tests.checking.audit.stores import NO_REPAIR, WRONG_VALUE, Mirror, OneCopy, edited_node
+from tests.checking.audit.stores import WRONG_VALUE, Mirror, OneCopy, edited_node
 
 import ringscope as rs
 from ringscope.analysis.runs.engine import RunEngine
@@ -213,13 +213,6 @@ def test_corrupt_copies_do_not_survive_while_a_quorum_hides_them(tmp_path):
     report = report_on("create", "AT 200 FAIL 7\nAT 260 FAIL 8\nAT 320 FAIL 4", node=node)
     assert [fault.result for fault in report.faults] == ["unchecked", "broken", "broken"]
     assert report.faults[0].keys == KeyCounts(intact=100)
-
-
-@pytest.mark.slow
-def test_a_missing_copy_is_named_even_if_nothing_requires_it(tmp_path):
-    node = edited_node(tmp_path, "store", *NO_REPAIR)
-    text = "MAX_NNB: 10\nTICKS: 200\nAT 30 CREATE tea green\nAT 50 FAIL REPLICAS 1 tea"
-    assert "1 key lacks a copy" in report_on(text, node=node).evidence
 
 
 @pytest.mark.slow

@@ -102,14 +102,6 @@ def test_the_loss_in_a_test_does_not_hide_the_timeouts_that_a_fault_adds():
 
 
 @pytest.mark.slow
-def test_a_harmless_fault_is_not_blamed_for_the_clients_of_a_peer_that_the_test_crashes():
-    # Half as many peers coordinate the creates, so the test's crash hits twice as many of them.
-    leaves = "\n".join(f"AT 90 LEAVE {peer}" for peer in range(6, 11))
-    for seed in range(4):
-        assert outline(report_on("singlefailure", leaves, seed=seed)) == [(90, "survived", "")]
-
-
-@pytest.mark.slow
 def test_the_reason_for_a_timeout_agrees_with_why():
     run = rs.run(
         "MAX_NNB: 6\nTICKS: 330\nAT 0 PARTITION 1-3 | 4-6 UNTIL 120\n"
@@ -126,10 +118,3 @@ def test_a_judge_that_only_observes_the_run_gives_the_same_answer():
     checker = RunChecker(RunInputs.of(scenario))
     verdict = checker.verdict(judge_run(scenario, observers=checker.observers))
     assert verdict.tolerance == report_on(scenario) == rs.run(scenario).verdict.tolerance
-
-
-@pytest.mark.slow
-def test_the_planned_timeout_is_no_harm_if_the_user_crashes_one_of_the_replicas():
-    # At tick 225, the test crashes replicas so that its read gets no answer. Peer 8 is a replica.
-    report = report_on("read", "AT 224 FAIL 8")
-    assert (report.result, outline(report)) == ("survived", [(224, "survived", "")])

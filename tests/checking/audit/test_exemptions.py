@@ -21,7 +21,12 @@ from tests.checking.audit.stores import WithBoundedDelay, WithoutCrashes
 import ringscope as rs
 from ringscope.checking.audit.blame import find_dirty_read, find_late_lists, sort_violations
 from ringscope.checking.audit.exemptions.key_risks import GivenUp
-from ringscope.checking.audit.exemptions.table import EXEMPTIONS, STORE_EXEMPTIONS, exemptions_of
+from ringscope.checking.audit.exemptions.table import (
+    EXEMPTIONS,
+    STORE_EXEMPTIONS,
+    exemptions_of,
+    with_exemption,
+)
 from ringscope.checking.audit.lost_state import find_excess_loss
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.properties import PropertyChange, PropertySummary
@@ -586,3 +591,17 @@ def test_a_write_is_lost_in_the_ticks_from_its_last_running_holder_to_its_last_d
     wiped = [f"AT {tick} RESTART {peer}" for tick, peer in ((50, 2), (55, 3), (60, 4))]
     run = evidence_of(TEA, *ALL_DOWN, *wiped, [TickEnded(tick, 0, 0, 0) for tick in range(200)])
     assert run.critical_ticks(wrong(150, "durability", kind="lost-write")) == (40, 60)
+
+
+@pytest.mark.parametrize(("value", "exemption"), [("green", "lost-replicas"), ("junk", "")])
+def test_no_exemption_covers_a_value_that_nobody_wrote(value, exemption):
+    run = evidence_of(TEA, *ALL_DOWN, operation(60, "read", value))
+    violation = wrong(62, kind="wrong-answer", transaction=60)
+    assert with_exemption(violation, run, STORE_EXEMPTIONS).excuse_name == exemption
+
+
+@pytest.mark.parametrize(("cut", "peers"), [([], {2}), (["AT 55 CUT BETWEEN 3 AND 5"], {2, 3})])
+def test_a_restarted_member_takes_an_unlisted_peer_for_dead_only_across_a_fault(cut, peers):
+    back = "AT 45 FAIL 5", "AT 50 RESTART 5", listed(51, 1, by=[5])
+    group = evidence_of(*SPLIT, *back, *cut).group
+    assert set(filter(group.is_taken_for_dead, range(1, 6))) == peers

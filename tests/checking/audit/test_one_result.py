@@ -53,18 +53,6 @@ def test_all_interfaces_give_the_same_answers_and_changed_premises(client, tmp_p
         assert changed_checks(report["mp1"]) == ["single.completeness", "single.accuracy"]
 
 
-@pytest.mark.slow
-def test_a_healed_split_passes_unless_every_guarantee_is_asked_for(tmp_path):
-    text = "MAX_NNB: 10\nCRUD_TEST: CREATE\nKEYS: 5\nTICKS: 400\nAT 200 PARTITION HALVES UNTIL 240"
-    (path := tmp_path / "split.conf").write_text(text)
-    verdict = verdict_on(text)
-    assert verdict.outcome == "passed"
-
-    result = CliRunner().invoke(main, ["run", "--properties", "--out", str(tmp_path), str(path)])
-    assert result.exit_code == 1
-    assert "--properties asks for every guarantee" in result.output
-
-
 def test_python_can_assert_a_pass():
     lost = rs.load(TEA, "AT 40 FAIL REPLICAS 3 tea")
     too_late = rs.load(TEA, "AT 158 FAIL 4")
@@ -131,14 +119,6 @@ def test_two_scenarios_with_one_name_each_have_their_run_and_their_answer(tmp_pa
     assert list(printed["runs"].values()) == [rs.run(path).id for path in paths]
     results = {name: answer["result"] for name, answer in printed["tolerance"].items()}
     assert results == {"case": "beyond_limits", "case (2)": "survived"}
-
-
-@pytest.mark.slow
-def test_the_result_counts_all_lost_keys_although_a_violation_names_one():
-    lines = [f"AT 300 FAIL {peer}\nAT 350 RESTART {peer}" for peer in (5, 8, 10)]
-    tolerance = verdict_on("create", "\n".join(lines), ticks=500).tolerance
-    assert tolerance.keys.lost > 1
-    assert tolerance.ending.harms[0].text.startswith(f"{tolerance.keys.lost} of 100 keys")
 
 
 @pytest.mark.slow

@@ -25,7 +25,7 @@ from ringscope.checking.audit.finding import describe_harm
 from ringscope.checking.audit.run_blame import RunBlame
 from ringscope.checking.audit.violation import Violation
 from ringscope.checking.properties import PropertyChange, PropertySummary
-from ringscope.events import NodeFailed
+from ringscope.events import MembersRemoved, NodeFailed
 
 ALL_DOWN = ["AT 40 FAIL 2", "AT 40 FAIL 3", "AT 40 FAIL 4"]
 DIRTY = operation(20, "create", "green", "failure") + operation(60, "read", "green")
@@ -135,6 +135,13 @@ def test_a_later_removal_is_examined_although_the_earlier_ones_were_exempt():
     assert counts == [1, 1, 2, 1, 2]
 
 
+def test_the_correct_removal_of_a_crashed_peer_does_not_hide_a_wrong_one_in_the_same_event():
+    first = status(30, "accuracy", kind="removed-alive", peers=(1, 5))
+    both = [MembersRemoved(150, [2, 2], [4, 3])]
+    parts = "AT 10 PAUSE 5 UNTIL 40", removed(30, 5, by=[1]), first, "AT 130 FAIL 4", both
+    assert violations_at(MadeUpRun(*parts, node=WithOwnLists), 200)[-1] == ("accuracy", 150, "")
+
+
 @pytest.mark.parametrize(
     ("same_until", "is_final", "is_adopted"),
     [(61, False, True), (60, False, False), (61, True, False)],
@@ -211,6 +218,18 @@ def test_a_restart_explains_a_students_lists_and_crashes_that_concern_that_peer(
     assert (finding.result, finding.text) == (
         ("beyond_limits", text) if text else ("broken", "Text.")
     )
+
+
+@pytest.mark.parametrize(("holders", "is_harm"), [([], False), ([2], True)])
+def test_a_student_lacks_copies_only_if_the_peers_show_some(holders, is_harm):
+    parts = written(10, peers=holders), status(150, "replicas", kind="misplaced")
+    assert bool(MadeUpRun(*parts, **ASSIGNMENT).period().findings) == is_harm
+
+
+def test_timeouts_are_planned_only_if_the_tests_faults_explain_all_of_them():
+    parts = timeout(20), "AT 40 FAIL 2", "AT 40 FAIL 3", timeout(50)
+    run = MadeUpRun(*parts, is_course_test=True)
+    assert [run.period(since).findings[0].is_planned for since in (10, 35)] == [False, True]
 
 
 def test_a_small_ring_explains_only_the_operation_that_the_violation_names():

@@ -223,3 +223,13 @@ def test_a_key_that_a_client_has_deleted_has_not_come_back(writes, restored):
 def test_the_counts_of_keys_are_from_the_latest_audit_that_had_keys():
     run = MadeUpRun(added(CRASH), audits={0: intact(3), 100: Audit(0)})
     assert run.report().keys == KeyCounts(intact=3)
+
+
+@pytest.mark.parametrize(
+    ("replicas", "words"), [((2, 3, 4), "2 of 3 replicas"), ((2, 3), "the key had only 2")]
+)
+def test_a_missing_quorum_says_if_the_key_had_too_few_replicas(replicas, words):
+    run = MadeUpRun("AT 40 FAIL 2", "AT 40 PAUSE 3", timeout(50, replicas=replicas))
+    clause = run.record.unanswered[0].limit.clause
+    assert words in clause
+    assert "peers 2 and 3 were down or not reliably reachable" in clause

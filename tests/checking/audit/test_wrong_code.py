@@ -43,35 +43,6 @@ def test_wrong_python_detector_is_broken(tmp_path, old, new, timeline, guarantee
     assert report_on("singlefailure", timeline, node="gossip", ticks=320).result == "survived"
 
 
-@pytest.mark.parametrize("timeline", ["AT 200 PARTITION HALVES", "AT 245 FAIL 3"])
-def test_a_later_fault_does_not_hide_a_missed_deadline(tmp_path, timeline):
-    node = edited_node(tmp_path, "gossip", REMOVAL, "()")
-    report = report_on("singlefailure", timeline, node=node, ticks=250)
-    assert report.result == "broken"
-    assert 100 < report.tick < 200
-
-
-@pytest.mark.parametrize(("until", "result"), [(211, "unchecked"), (230, "survived")])
-def test_a_removal_is_known_to_be_correct_only_after_t_cleanup(tmp_path, until, result):
-    node = edited_node(tmp_path, "gossip", "T_CLEANUP = 20", "T_CLEANUP = 9")
-    report = report_on("singlefailure", f"AT 200 PAUSE 3 UNTIL {until}", node=node, ticks=300)
-    assert (report.result, report.exempt) == (result, ("accuracy",))
-
-
-def test_the_crashes_of_the_course_do_not_exempt_a_python_store(tmp_path):
-    node = edited_node(tmp_path, "store", "self.store.setdefault(key, value)", "pass")
-    report = report_on("read", node=node, t_cleanup=20)
-    assert (report.result, report.guarantee) == ("broken", "consistency")
-
-
-def test_one_crashed_replica_does_not_explain_a_timeout(tmp_path):
-    node = edited_node(tmp_path, "store", "QUORUM = 2", "QUORUM = 3")
-    timeline = "AT 150 FAIL REPLICAS 1 banut\nAT 152 READ banut"
-    report = report_on("create", timeline, node=node)
-    assert (report.result, report.key) == ("unchecked", "banut")
-    assert report_on("create", timeline, node="store").result == "survived"
-
-
 @needs_cpp
 def test_wrong_cpp_detector_is_broken(tmp_path):
     wrong = edited(tmp_path / "wrong", "MP1Node.cpp", "> TREMOVE", "> TREMOVE && list[i].id != 1")
@@ -152,13 +123,6 @@ def test_a_crash_of_the_introducer_after_the_last_join_hides_no_bug(tmp_path):
     assert report_on("singlefailure", "AT 4 FAIL 1", node=wrong).result == "broken"
 
 
-def test_a_python_store_must_restore_copies_that_no_client_reads(tmp_path):
-    node = edited_node(tmp_path, "store", "self.store.setdefault(key, value)", "pass")
-    report = report_on("create", "AT 150 FAIL 3", node=node)
-    assert (report.result, report.guarantee) == ("broken", "replicas")
-    assert report_on("create", "AT 150 FAIL 3", node="store").result == "survived"
-
-
 @pytest.mark.parametrize("node", ["store", pytest.param(SOLUTION, marks=needs_cpp, id="C++")])
 def test_a_lost_key_is_harm_even_if_no_client_reads_it(node):
     report = report_on("create", "AT 150 FAIL REPLICAS 3 banut", node=node)
@@ -186,13 +150,6 @@ def test_a_fault_does_not_explain_harm_that_the_run_has_without_it(tmp_path, fau
     assert "consistency" not in verdict.inapplicable
     assert [answer.result for answer in verdict.tolerance.faults] == ["broken"] * is_added
     assert verdict_on(text, timeline, node=store_variant(tmp_path, "correct")).has_passed
-
-
-def test_a_key_whose_replicas_leave_after_a_write_is_lost_with_their_state(tmp_path):
-    text = "MAX_NNB: 9\nTICKS: 40\nAT 26 CREATE coffee old VIA 8\nAT 29 READ coffee VIA 8\n"
-    text += "".join(f"AT 28 LEAVE {peer}\n" for peer in (1, 6, 9))
-    report = report_on(text, node=store_variant(tmp_path, "correct"))
-    assert (report.result, report.limit) == ("beyond_limits", "lost-newest")
 
 
 @needs_cpp

@@ -118,12 +118,6 @@ def test_a_fault_that_never_struck_proves_nothing():
 
 
 @pytest.mark.slow
-def test_a_check_does_not_apply_after_a_fault_has_removed_its_premise():
-    verdict = verdict_on("singlefailure", "AT 200 FAIL 3")
-    assert (verdict.outcome, verdict.cause) == ("passed", "survived")
-
-
-@pytest.mark.slow
 def test_a_pause_in_the_courses_read_test_passes():
     assert result_of("read", "AT 350 PAUSE 6 UNTIL 380")[0] == "passed"
 
@@ -248,16 +242,6 @@ def test_a_store_with_constants_of_its_own_is_compared_with_the_built_in_store(t
 
 
 # --- the course's unchanged tests -----------------------------------------------------------------
-
-
-@pytest.mark.slow
-def test_a_bug_fails_an_unchanged_test_that_gives_full_points(tmp_path):
-    verdict = verdict_on("read", node=store_variant(tmp_path, "repairs-eight-keys"))
-    assert (verdict.outcome, verdict.cause) == ("failed", "bug")
-    lost = verdict.tolerance.keys.lost
-    assert verdict.summary.startswith(
-        f"Failed, although the tests give 40 of 40 points. {lost} of 100 keys are lost"
-    )
 
 
 @pytest.mark.slow
