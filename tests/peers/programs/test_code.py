@@ -204,3 +204,8 @@ def test_a_pace_is_cached_in_a_file_for_each_version(load, with_pace, monkeypatc
         monkeypatch.setattr(code, "_pace_folders", lambda: [tmp_path / "cache" / "paces"])
         monkeypatch.setattr(program, "reference", reference)
         assert program._measured("*").settled == expected
+
+
+def test_the_name_of_the_class_and_its_own_scenario_are_kept(load):
+    program = load(scenario="MAX_NNB: 4", **DETECTOR)
+    assert (program.class_name, program.scenario) == ("Mine", "MAX_NNB: 4")

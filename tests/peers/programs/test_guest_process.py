@@ -400,3 +400,22 @@ def test_a_run_needs_an_address_for_each_peer():
     assert ForkedPeer("", size=50).log == []
     with pytest.raises(ScenarioError, match="addresses for 50 peers, but the run has 51"):
         ForkedPeer("", size=51)
+
+
+def test_the_first_three_thread_switches_of_a_tick_are_separate_steps():
+    program = "for n in range(6): print(n); time.sleep(0.001)\ninput()"
+    texts = [records[0][1] for *_, records in ForkedPeer(f"time.sleep(1)\n{program}").run(11).steps]
+    assert texts == ["0\n", "1\n", "2\n", "3\n4\n5\n"]
+
+
+def test_an_arriving_packet_ends_the_doze_of_a_polling_loop():
+    program = f"""
+        (mine := {UDP}).bind(("", 7))
+        while not select.select([mine], [], [], 0)[0]: pass
+        print("arrived"), input()
+    """
+    peer = ForkedPeer(program).run(9).turn([(2, ("udp", 8, 7, b"a", ()))])
+    assert ([tick for tick, _ in peer.records("printed")], peer.notes) == (
+        [9],
+        [("polling", "main.py:3")],
+    )

@@ -14,6 +14,7 @@ from tests.peers.programs.virtual import (
     ME,
     OTHER,
     address_of_option,
+    configure,
     deliver,
     elapse,
     events,
@@ -416,3 +417,22 @@ def test_a_thread_that_only_sends_lets_the_tick_end():
     a = udp(7)
     assert in_thread(lambda: [a.sendto(b"x", (OTHER, 7)) for _ in range(100)]) == []
     assert len(take_sent()) == 20  # A send takes 50 microseconds.
+
+
+@pytest.mark.parametrize(("is_connected", "result"), [(True, "ECONNREFUSED"), (False, "EAGAIN")])
+def test_a_port_at_another_address_refuses_only_a_connected_socket(is_connected, result):
+    _server, client = udp(7, ME), udp()
+    if is_connected:
+        client.connect((HERE, 7))
+    client.sendto(b"x", (HERE, 7))
+    assert outcome(client.recv, 1) == result
+
+
+def test_a_peer_with_a_higher_number_tells_its_own_packets_from_others():
+    configure(me=2)
+    server, _local = udp(7), udp(8, HERE)
+    for ip in ME, OTHER, "10.0.0.3":
+        server.sendto(b"x", (ip, 7))
+    assert ([peer for peer, _ in take_sent()], server.recvfrom(1)) == ([1, 3], (b"x", (OTHER, 7)))
+    deliver([(1, ("udp", 7, 8, b"x", ()))])
+    assert notes() == ["localhost"]

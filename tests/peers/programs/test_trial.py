@@ -317,3 +317,16 @@ def test_a_program_that_only_the_old_rules_run_gets_their_pace_with_the_refusal(
 
     pace = measure(refuse, old_script=listing(members=detects))
     assert (pace.detected, pace.refusal) == (21, "no wings")
+
+
+def test_a_sleeping_peer_gets_a_turn_only_when_it_wakes_or_a_packet_arrives(measure, monkeypatch):
+    turns = []
+
+    def turn(peer, tick, skew, packets, requests):
+        turns.append((tick, peer.id))
+        sent = [("sent", 2, peer.packet, "")] if (tick, peer.id) == (7, 1) else []
+        return 7 if (tick, peer.id) == (0, 1) else None, [("time", 0, [], sent)]
+
+    monkeypatch.setattr(ScriptedPeer, "turn", turn)
+    measure(None, watched="")
+    assert turns == [(0, 1), (0, 2), (0, 3), (7, 1), (8, 2)]
