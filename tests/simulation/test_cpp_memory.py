@@ -70,6 +70,7 @@ def test_a_difference_that_cannot_affect_a_grade_is_ignored(monkeypatch, plain, 
         ([sent(2, b"\0\1")], [sent(1, b"\0\1")], "sends peer 2 2 bytes", "sends peer 1 2 bytes"),
         ([sent(2, b"ping")], [], "sends peer 2 “ping”", "does not"),
         ([], [crashed()], "crashes", "does not"),
+        ([[wire.CRASHED, b"", []]], [sent(2, b"ping")], "crashes", "sends peer 2 “ping”"),
         ([member(2, 1)], [member(2, 0)], "logs that peer 2 joined", "logs that peer 2 was removed"),
         (
             [result(1, 5)],

@@ -14,6 +14,7 @@ from ringscope.simulation.determinism import (
 from ringscope.simulation.examination import Examination
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import ScenarioError
+from simulation.scripted_cpp import UnbuiltCode
 from simulation.tiny_runs import new_node, tiny
 
 PURE = "def tick(self):\n    self.seen = self.now"
@@ -39,8 +40,9 @@ def examinations(monkeypatch):
     return calls
 
 
-def test_the_built_in_store_is_never_examined(examinations):
-    store = tiny()
+@pytest.mark.parametrize("is_cpp", [False, True])
+def test_neither_the_built_in_store_nor_cpp_is_examined(examinations, is_cpp):
+    store = tiny(code=UnbuiltCode("MP1", "MP2") if is_cpp else None)
     complaints = first_complaint(store), complaint_after(store), find_nondeterminism(store)
     assert (complaints, needs_recheck(store), examinations) == ((None, None, None), False, [])
 
@@ -247,3 +249,11 @@ def test_a_remembered_pass_spares_the_examination_of_the_same_scenario_only(tmp_
         complaint_after(checked)
         counts.append(len(examinations))
     assert counts == [1, 1, 2]
+
+
+def test_a_clock_that_only_a_log_method_gets_is_a_warning_if_the_runs_are_equal(caplog):
+    body = (
+        "def tick(self):\n    self.log(time.time())\ndef log(self, text):\n    self.ok = text > 0"
+    )
+    assert first_complaint(scenario(body, "import time\n")) is None
+    assert ["reads the real clock" in message for message in caplog.messages] == [True]

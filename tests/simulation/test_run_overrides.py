@@ -80,3 +80,51 @@ def test_a_value_after_the_key_of_a_read_is_refused_in_a_text_but_not_in_a_parse
     assert RunName(parsed).scenario is parsed
     with pytest.raises(ScenarioError):
         _ = RunName(ConfText("tiny", parsed.text), rules=13).scenario
+
+
+def test_a_name_can_fill_a_constant_of_the_given_node():
+    source = ConfText("tiny", conf("PERIOD: $period"))
+    name = RunName(source, new_node(PERIODIC)).with_numbers({"period": 5})
+    assert name.scenario.changed_constants == {"PERIOD": 5}
+
+
+def test_a_name_can_be_in_the_scenario_of_a_node():
+    code = new_node(PERIODIC, "SCENARIO = 'MAX_NNB: $size'\n")
+    scenario = RunName(code).with_numbers({"size": 4}).scenario
+    assert (scenario.code, scenario.peers) == (code, 4)
+
+
+@pytest.mark.parametrize(
+    ("source", "keyword", "timeline", "has_name"),
+    [
+        (PLAIN, "ticks", "AT $ticks HEAL", True),
+        (PLAIN, "ticks", "AT 5 READ $ticks", False),
+        (PLAIN, "peers", "AT 5 READ $peers", False),
+        (PLAIN, "nodes", "AT 5 READ $nodes", False),
+        (PLAIN, "key", "AT 5 READ $key", True),
+        (PLAIN, "other", "AT $ticks HEAL", False),
+        (ConfText("tiny", conf("AT $ticks HEAL")), "TICKS", "", True),
+    ],
+)
+def test_only_a_name_that_needs_a_number_hides_a_setting(source, keyword, timeline, has_name):
+    assert RunName(source).has_name(keyword, timeline) == has_name
+
+
+def test_a_file_is_read_only_once(tmp_path):
+    (path := tmp_path / "tiny.conf").write_bytes(TEMPLATE.text.encode())
+    name = RunName.parse(path).with_numbers({"loss": 0.1, "spread": 1})
+    path.unlink()
+    assert name.with_numbers({"spread": 2}).with_settings({"ticks": "9"}).scenario.fanout == 2
+
+
+def test_another_scenario_runs_the_code_that_was_loaded_from_a_changed_file(tmp_path):
+    (path := tmp_path / "mine.py").write_bytes(new_node(PERIODIC).source.encode())
+    name = RunName.parse(path, rules=10)
+    code = name.scenario.code
+    path.write_bytes(new_node("pass").source.encode())
+    assert {test.scenario.code for test in name.course_tests()} == {code}
+
+
+def test_older_rules_run_an_example_that_has_only_one_version(monkeypatch):
+    monkeypatch.setattr("ringscope.peers.python.loading.old_rules.find_versions", lambda code: None)
+    assert RunName.parse("counter", rules=12).scenario.rules == 12

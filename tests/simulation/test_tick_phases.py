@@ -303,3 +303,15 @@ def test_has_fault_in_ignores_operations(ticks, has_fault):
 def test_a_cluster_needs_a_parsed_scenario():
     with pytest.raises(TypeError, match="expected a Scenario, found str"):
         Cluster("create")
+
+
+def test_a_traced_cluster_never_computes_a_batch():
+    cluster = cluster_at(tiny(), 5)
+    cluster.advance(40)
+    assert cluster.tick == 6
+
+
+@pytest.mark.parametrize(("rules", "saved"), [(6, []), (7, [2])])
+def test_a_peer_that_has_met_the_group_saves_its_list_from_rules_7(rules, saved):
+    scenario = tiny(f"RULES: {rules}", "AT 0 FAIL 3", "AT 5 FAIL 2")
+    assert list(cluster_at(scenario, 6).group.saved) == saved

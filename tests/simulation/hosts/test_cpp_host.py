@@ -368,7 +368,9 @@ def test_only_a_running_peer_of_a_running_process_has_variables(start):
     cluster.step()
     cluster.inject(Fail(1, 2))
     cluster.step()
-    assert [host.variables(2, peer).heartbeat for peer in (1, 3)] == [41, 43]
+    host.nodes[2].table["k"] = "v"
+    variables = [host.variables(2, peer) for peer in (1, 3)]
+    assert [(found.heartbeat, found.key_count) for found in variables] == [(41, 0), (43, 1)]
     assert [host.variables(2, peer) for peer in (2, 4)] == [None, None]
     cluster.close()
     assert host.variables(2, 1) is None

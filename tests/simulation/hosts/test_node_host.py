@@ -211,3 +211,17 @@ def test_a_crash_at_a_send_stops_the_handler_and_its_remaining_messages(fault, t
 def test_a_planned_crash_is_cancelled_by_a_heal_or_another_crash(lines):
     planned = scenario(VOTING, "AT 2 FAIL AFTER SENDING vote FROM 1 NUMBER 3", *lines)
     assert cluster_at(planned, 8).live_members() == [1, 2, 3]
+
+
+@pytest.mark.parametrize(
+    ("statement", "has_row"), [("self.disk['log'] = 1", True), ("pass", False)]
+)
+def test_a_crashed_node_keeps_its_row_in_the_table_only_if_it_has_a_disk(statement, has_row):
+    body = (
+        f"def start(self):\n    {statement}\ndef _look_(self):\n    return rs.Look('up', cells=[1])"
+    )
+    cluster = cluster_at(scenario(body, "AT 2 FAIL 2", "AT 4 RESTART 2"), 3)
+    up, down, _ = cluster.snapshot().looks
+    assert (down.row == up.row, down == up) == (has_row, False)
+    advance(cluster)
+    assert cluster.snapshot().looks == [up] * 3

@@ -10,6 +10,7 @@ from ringscope.simulation.faults.peers import Fail
 from ringscope.simulation.scenario import ScenarioError, load_scenario, parse_scenario
 from ringscope.simulation.scenario.conditions import Fact, parse_condition, unquote
 from ringscope.simulation.scenario.conf_syntax import with_timeline, with_value
+from ringscope.simulation.scenario.node_settings import find_node_and_rules
 from ringscope.simulation.scenario.recorded import load_run
 from ringscope.simulation.scenario.run_id import run_id, run_link
 from ringscope.simulation.scenario.scenario import find_errors
@@ -141,6 +142,23 @@ def test_a_key_in_a_condition_may_have_any_quotes(text, meant):
 )
 def test_a_setting_is_replaced_in_place_removed_or_appended(key, value, text):
     assert with_value("\ufeffSEED: 1 # why\r\nAT 5 HEAL", key, value) == text
+
+
+def test_a_setting_added_to_an_empty_text_is_its_first_line():
+    assert with_value("", "SEED", "9") == "SEED: 9\n"
+
+
+@pytest.mark.parametrize(
+    ("text", "found"),
+    [
+        ("MAX_NNB: 3", (None, 11)),
+        ("rules = 9", (None, 9)),
+        ("NODE:\rraft\r", ("raft", 11)),
+        ("RULES: 99\nAT 5 READ node\nNODE: raft", ("raft", 11)),
+    ],
+)
+def test_the_node_and_the_rules_are_found_without_parsing_the_other_lines(text, found):
+    assert find_node_and_rules(text, 11) == found
 
 
 def test_a_new_timeline_keeps_the_settings_and_comments_between_the_old_lines():

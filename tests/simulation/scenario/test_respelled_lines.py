@@ -180,3 +180,8 @@ def test_the_strict_syntax_refuses_stray_text_except_below_a_file_of_the_course(
     complaints = ErrorCollector("my.conf", keep=True)
     list(parse_entries(text, complaints, SETTINGS))
     assert [error in found.reason for found in complaints.errors] == ([True] if error else [])
+
+
+def test_prose_before_a_strict_setting_on_its_line_is_no_title():
+    text = "hello SEED: 7\n" + BEGUN
+    assert respelled("", text)[0] == text
