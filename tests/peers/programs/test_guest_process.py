@@ -419,3 +419,31 @@ def test_an_arriving_packet_ends_the_doze_of_a_polling_loop():
         [9],
         [("polling", "main.py:3")],
     )
+
+
+@pytest.mark.parametrize("command", ["main.py 7", "-m main 7", "table.py 7 & main.py 7"])
+def test_prepare_and_the_first_operation_import_the_programs_modules(command):
+    members = f"""
+        command = {command!r}
+        def prepare(self):
+            import table
+            __import__("time").sleep(0.2)
+            table.values.append("prepared")
+        def read(self):
+            import helper, table
+            return table.values
+    """
+    peer = ForkedPeer("input()", members, {"table.py": "import sys; values = sys.argv[1:]"})
+    [answer] = peer.turn(requests=[(1, "read", [])]).run().records("answer")
+    assert answer[-1] == ["7", "prepared"]
+
+
+def test_garbage_is_collected_only_in_every_fiftieth_turn():
+    program = """
+        class Cycle:
+            def __del__(self): print("collected")
+        cycle = Cycle(); cycle.me = cycle; del cycle
+        lists = [[] for _ in range(9000)]
+        while True: time.sleep(0.1)
+    """
+    assert ForkedPeer(program).run(60).records("printed") == [(49, "collected\n")]

@@ -145,23 +145,6 @@ def test_a_closed_port_of_a_live_peer_refuses_a_connected_udp_socket(
     ]
 
 
-@pytest.mark.parametrize("command", ["main.py 7", "-m main 7", "table.py 7 & main.py 7"])
-def test_prepare_and_the_first_operation_import_the_programs_modules(write, run_program, command):
-    settings = f"""
-        command, workload = {command!r}, "g-set"
-        def prepare(self):
-            import table
-            __import__("time").sleep(0.2)
-            table.values.append("prepared")
-        def read(self):
-            import other, table
-            print(table.values)
-            return []
-    """
-    file = write("input()", settings, table="import sys; values = sys.argv[1:]", other="")
-    assert run_program(file, "AT 0 READ").printed == ["['7', 'prepared']"]
-
-
 @pytest.mark.parametrize("python", PYTHONS)
 def test_a_thread_waits_for_a_module_being_imported_by_another_thread(write, run_program, python):
     program = """
