@@ -1,7 +1,8 @@
 """A clock that goes as it is told, and programs that behave as the course's might."""
 
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from pathlib import Path
+from unittest.mock import patch
 
 import pytest
 
@@ -40,6 +41,13 @@ class FakeClock:
 
 def by_name(bench: Bench) -> dict[str, Measurement]:
     return {figure.name: figure for figure in bench.figures}
+
+
+@pytest.fixture(autouse=True, scope="module")
+def keep_heap_frozen() -> Iterator[None]:
+    """Keep the benchmarks from thawing pytest's heap, which would slow down all later tests."""
+    with patch("ringscope.benchmarks.measure.gc"):
+        yield
 
 
 @pytest.fixture

@@ -4,6 +4,8 @@ import os
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
+import pytest
+
 from ringscope.benchmarks.abuse import User, full_disk, missing, misused
 from ringscope.benchmarks.browser import started
 
@@ -11,6 +13,7 @@ from ringscope.benchmarks.browser import started
 IDLE = 2_100
 
 
+@pytest.mark.release
 def test_overloaded_server_serves_all_users_loses_nothing_and_drops_flooding_clients(
     tmp_path: Path,
 ) -> None:

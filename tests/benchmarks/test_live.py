@@ -33,6 +33,7 @@ def test_viewers_benchmark_measures_latency_and_tick_rate() -> None:
     assert 0 < figures["viewers.rate"] <= TICKS_PER_SECOND * 1.5
 
 
+@pytest.mark.release
 def test_every_phone_of_a_lecture_is_counted(apart: Executor) -> None:
     results = apart.submit(run_suite, ["lecture"], TINY).result()
     assert [skipped.why for skipped in results.missing] == [LEFT_OUT]
@@ -50,6 +51,7 @@ def test_percentiles_are_over_all_viewers_and_ticks(bench: Bench) -> None:
     assert [skipped.why for skipped in bench.missing] == ["no frame arrived"]
 
 
+@pytest.mark.release
 def test_rewind_benchmark_measures_seeking_and_the_saved_run() -> None:
     results = run_suite(["rewind"], TINY)
     figures = {figure.name: figure for figure in results.figures}
@@ -58,7 +60,7 @@ def test_rewind_benchmark_measures_seeking_and_the_saved_run() -> None:
     assert figures["rewind.4.saved"].median > 100, "the page itself takes more than that"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_page_benchmark_measures_the_ring_and_the_matrix(apart: Executor) -> None:
     results = apart.submit(run_suite, ["page"], TINY).result()
     assert [skipped.why for skipped in results.missing] == [LEFT_OUT]
@@ -81,6 +83,7 @@ def test_missing_dependency_of_a_benchmark_is_named(
         browser.page(bench)
 
 
+@pytest.mark.release
 def test_the_browser_draws_plots(tmp_path: Path, apart: Executor) -> None:
     files = apart.submit(draw, RESULTS, tmp_path).result()
     assert [file.name for file in files] == [f"{name}.svg" for name in PLOTS]

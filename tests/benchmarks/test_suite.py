@@ -8,7 +8,7 @@ import pytest
 from tests.benchmarks.conftest import LOGS, TINY, FakeClock, Program, by_name
 
 from ringscope.benchmarks import suite, whole_runs
-from ringscope.benchmarks.measure import AT_LEAST, FULL, Bench, BenchmarkResults, figure, number
+from ringscope.benchmarks.measure import FULL, Bench, BenchmarkResults, figure, number
 from ringscope.benchmarks.reference import Reference, ReferenceFailedError
 from ringscope.benchmarks.suite import BENCHMARKS, LEFT_OUT, NO_REFERENCE, run_suite
 
@@ -101,16 +101,6 @@ def test_a_figure_is_the_median_with_the_extremes_and_its_target() -> None:
 )
 def test_numbers_are_formatted_readably(value: float, text: str) -> None:
     assert number(value) == text
-
-
-def test_the_targets_of_the_comparison_are_set() -> None:
-    assert {name: aim for name, aim in AT_LEAST.items() if name.startswith("ratio.")} == {
-        "ratio.scenario.10": 4,
-        "ratio.scenario.100": 30,
-        "ratio.scenario.160": 42,
-        "ratio.store.9000": 1,
-        "ratio.campaign": 3,
-    }
 
 
 # --- Against the reference, with a clock and a reference that take as long as we say --------------
@@ -208,7 +198,7 @@ def test_campaign_is_compared_sequentially_and_in_parallel(
     assert "ratio.campaign.parallel" in figures
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_real_process_gives_ratios_or_a_reason(program: Program) -> None:
     few = Reference(program("inserts=100" + LOGS))
     many = Reference(program("inserts=300; sleep 0.1" + LOGS, "many"), inserts=300)

@@ -50,6 +50,7 @@ def test_a_command_that_fails_gets_no_time(
     assert why in missing.why
 
 
+@pytest.mark.release
 def test_the_reference_is_compared_with_a_whole_command(bench: Bench, program: Program) -> None:
     bench.reference, bench.clock = Reference(program("inserts=100" + LOGS)), FakeClock(1.0)
     waits.waits(bench)

@@ -6,7 +6,7 @@ from functools import partial
 from pathlib import Path
 
 import pytest
-from tests.benchmarks.conftest import LOGS, TINY
+from tests.benchmarks.conftest import LOGS, TINY, keep_heap_frozen  # noqa: F401  (a fixture)
 from tests.cli.conftest import Invoke
 
 from ringscope.benchmarks import document, suite
@@ -41,7 +41,7 @@ def application(tmp_path: Path) -> Path:
 
 def test_json_is_one_object_with_ratios_and_figures(invoke: Invoke, application: Path) -> None:
     result = invoke("--quick", "--only", "scenario", "--reference", str(application), "--json")
-    assert result.exit_code == 0
+    assert (result.exit_code, result.stderr) == (0, "")
     [line] = result.stdout.splitlines()
     value = json.loads(line)
     assert value.keys() == {"ratios", "figures", "machine", "missing", "quick", "ringscope"}
@@ -66,13 +66,6 @@ def test_the_table_shows_figures_targets_and_what_is_missing(invoke: Invoke) -> 
     assert "store.lost" in result.stdout
     assert "at most 0" in result.stdout
     assert "Not measured: ratios: no --reference was given" in result.stdout
-
-
-@pytest.mark.slow
-def test_stdout_is_for_results_only(invoke: Invoke) -> None:
-    result = invoke("--quick", "--only", "operations", "--json")
-    json.loads(result.stdout)
-    assert result.stderr == ""
 
 
 @pytest.mark.slow

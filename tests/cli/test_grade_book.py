@@ -177,7 +177,7 @@ def test_grade_book_can_be_continued_after_a_full_disk(invoke, monkeypatch):
     assert book("index.html").endswith("</html>")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_hanging_program_ends_within_the_limit_of_prairielearn(invoke):
     invoke("autograder", "prairielearn", "--kind", "mp2")
     with zipfile.ZipFile("autograder.zip") as package:
@@ -185,7 +185,7 @@ def test_a_hanging_program_ends_within_the_limit_of_prairielearn(invoke):
     assert 4 * 2 * 3 * seconds < 600, "four scenarios, stopped twice after three times as long"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_classroom_50_result_matches_its_schema(invoke):
     hand_in("mp1")
     assert invoke("autograder", "classroom50", "--kind", "mp1", "--runs", "1").exit_code == 0

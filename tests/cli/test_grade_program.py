@@ -81,7 +81,7 @@ def test_grading_that_stops_early_keeps_the_earlier_report_and_results(invoke, m
     assert Path("report.csv").read_text() == report
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @NEEDS_MAKE
 def test_kept_logs_of_a_program_that_no_longer_builds_get_a_warning(invoke: Invoke) -> None:
     hand_in("ann")
@@ -93,22 +93,11 @@ def test_kept_logs_of_a_program_that_no_longer_builds_get_a_warning(invoke: Invo
 
 @pytest.mark.slow
 @NEEDS_MAKE
-def test_a_page_with_lost_points_says_how_to_watch_the_program(invoke: Invoke) -> None:
-    hand_in("ann")
-    hand_in("bob", "case $1 in *update*) exit 3;; esac\n" + PERFECT)
-    invoke("class", "--runs", "1", "--book", "book")
-    ann, bob = (Path(f"book/students/{name}.html").read_text("utf-8") for name in ("ann", "bob"))
-    assert "<code>ringscope serve . update</code>" in bob
-    assert "ringscope serve" not in ann
-
-
-@pytest.mark.slow
-@NEEDS_MAKE
 def test_class_report_has_each_result_and_a_summary(invoke: Invoke) -> None:
     hand_in("ann")
     hand_in("bob", 'case $1 in *read*) echo "[bold]gone" >&2; exit 3;; esac\n' + PERFECT)
     hand_in("cid", makefile="all:\n\techo error in MP2Node.cpp; exit 1\nclean:\n")
-    result = invoke("class", "--runs", "1", "--jobs", "2")
+    result = invoke("class", "--runs", "1", "--jobs", "2", "--book", "book")
     assert result.exit_code == 1
     assert "bob (MP2): fail, 50 of 90 points in 1 run" in result.output
     assert "last output in the worst run of read: [bold]gone" in result.output
@@ -120,6 +109,9 @@ def test_class_report_has_each_result_and_a_summary(invoke: Invoke) -> None:
         in result.output
     )
     assert not any(word in result.output for word in ("interval", "Different logs", "median"))
+    ann, bob = (Path(f"book/students/{name}.html").read_text("utf-8") for name in ("ann", "bob"))
+    assert "<code>ringscope serve . read</code>" in bob
+    assert "ringscope serve" not in ann
 
 
 @pytest.mark.slow
@@ -295,7 +287,7 @@ def test_a_download_becomes_a_grade_book_and_only_changes_are_regraded(invoke: I
     assert "grades.csv: already exists" in invoke("class", "--runs", "1").output
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @NEEDS_MAKE
 def test_stored_results_of_unchanged_submissions_can_be_read_concurrently(invoke: Invoke) -> None:
     for number in range(6):
@@ -350,23 +342,7 @@ def test_custom_tests_that_would_not_run_as_written_are_refused(
     assert (result.exit_code, complaint in result.output) == (2, True), result.output
 
 
-@NEEDS_MAKE
-@pytest.mark.slow
-def test_nodes_are_graded_like_programs(invoke: Invoke) -> None:
-    Path("class").mkdir()
-    Path("class/ann.py").write_text(store := (NODES_DIR / "store.py").read_text())
-    Path("class/bob.py").write_text(f"1 / 0\n{store}")
-    Path("short.conf").write_text("MAX_NNB: 4\nTICKS: 50\nAT 20 CREATE a b\nAT 30 READ a\n")
-    Path("tests.toml").write_text(
-        'official = false\n[[test]]\nconf = "short.conf"\npoints = 7\nnodes = true'
-    )
-    invoke("class", "--tests", "tests.toml", "--runs", "1")
-    ann, bob = rows("student", "total", "error")
-    assert (ann, bob[1]) == (("ann", "7", ""), "0")
-    assert "bob.py:1: ZeroDivisionError" in bob[2]
-
-
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.usefixtures("invoke")  # for its folder
 def test_autograder_zip_keeps_file_names_that_windows_forbids_or_confuses() -> None:
     names = ["MP1Node.cpp", "Makefile", "Member.h", "aux.h", "member.h", "why?.txt"]
@@ -410,7 +386,9 @@ def test_the_autograder_grades_with_only_its_own_files_and_requirements() -> Non
 
 @NEEDS_MAKE
 @pytest.mark.slow
-def test_node_may_import_helpers_but_earns_nothing_with_shared_state(invoke: Invoke) -> None:
+def test_node_may_import_helpers_but_earns_nothing_with_shared_state_or_an_error(
+    invoke: Invoke,
+) -> None:
     node = (
         "from ringscope import Node as Peer\nfrom lib.keys import keys\nclass Mine(Peer):\n"
         "    def create(self, client, key, value): keys(self)[key] = value; self.reply(client)\n"
@@ -423,11 +401,13 @@ def test_node_may_import_helpers_but_earns_nothing_with_shared_state(invoke: Inv
         Path("class", name, "lib/keys.py").write_text(
             f"ALL = {{}}\ndef keys(node): return {location}"
         )
+    Path("class/cid.py").write_text(f"1 / 0\n{(NODES_DIR / 'store.py').read_text()}")
     Path("one.conf").write_text("MAX_NNB: 1\nTICKS: 50\nAT 20 CREATE a b\nAT 30 READ a\n")
     Path("tests.toml").write_text(
         'official = false\n[[test]]\nconf = "one.conf"\npoints = 7\nnodes = true'
     )
     invoke("class", "--tests", "tests.toml", "--runs", "1")
-    ann, bob = rows("student", "total", "error")
-    assert (ann, bob[1]) == (("ann", "7", ""), "0")
+    ann, bob, cid = rows("student", "total", "error")
+    assert (ann, bob[1], cid[1]) == (("ann", "7", ""), "0", "0")
+    assert "cid.py:1: ZeroDivisionError" in cid[2]
     assert "mine.py:4: this line changes ALL (from lib/keys.py:1)" in bob[2]

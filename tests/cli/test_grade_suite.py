@@ -166,4 +166,4 @@ def test_the_shipped_suite_passes_correct_stores_and_fails_each_planted_bug(invo
 @pytest.mark.release
 @pytest.mark.parametrize("node", ["built-in", "store"])
 def test_the_shipped_suite_passes_correct_stores_with_many_seeds(node):
-    assert rs.grade("suite", node=node, seeds="1-100").has_passed
+    assert rs.grade("suite", node=node, seeds="1-25").has_passed

@@ -168,7 +168,7 @@ def test_grading_stopped_by_ctrl_c_prints_one_line_and_exits_with_130(small: Pat
     assert complaint == b"Error: stopped by Ctrl-C; the output written so far is incomplete\n"
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.posix("a signal to a group of processes")
 def test_a_search_stopped_by_ctrl_c_still_counts_its_schedules(tmp_path: Path) -> None:
     words = "hunt --rules 6 --faults growth --findings 99 --schedules 99999 --jobs 2 --json"

@@ -139,7 +139,7 @@ def run_in(
     )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_uncompiled_runs_give_the_same_files_and_print_one_notice(tmp_path: Path) -> None:
     conf = tmp_path / "eventful.conf"
     conf.write_text(EVENTFUL)

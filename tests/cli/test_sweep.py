@@ -30,7 +30,7 @@ def test_sweep_command_gives_the_same_table_as_the_library(
     assert [float(row["removed"]) for row in table] == [*found.removed]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_dask_cluster_gives_the_same_as_this_process(invoke: Invoke, words: list[str]) -> None:
     from distributed import LocalCluster
 

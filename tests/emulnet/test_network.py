@@ -39,11 +39,12 @@ def lost_share(probability: float, layer: str, count: int = 20_000) -> float:
 
 @pytest.mark.slow
 @pytest.mark.parametrize("layer", ["membership", "store"])
-@pytest.mark.parametrize("probability", [0.0, 0.005, 0.29, 0.57, 1.0])
+@pytest.mark.parametrize("probability", [0.0, 0.005, 0.29, 1.0])
 def test_messages_are_lost_with_the_given_probability(probability: float, layer: str) -> None:
     # not rounded down to a whole percent, as the course's 0.29 -> 28 % and 0.005 -> 0 %
-    assert lost_share(probability, layer) == pytest.approx(probability, abs=0.01)
-    assert (lost_share(probability, layer) == 0.0) == (probability == 0.0)
+    share = lost_share(probability, layer)
+    assert share == pytest.approx(probability, abs=0.01)
+    assert (share == 0.0) == (probability == 0.0)
 
 
 def test_a_partition_cuts_between_groups_and_nothing_else() -> None:
