@@ -122,7 +122,7 @@ assert requests.get(f"http://127.0.0.1:{port}/api/health", headers={"Host": "own
 """
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_serve_uses_the_given_port_and_imports_nothing_from_the_working_folder(
     tmp_path: Path,
 ) -> None:

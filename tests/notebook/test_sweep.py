@@ -239,7 +239,7 @@ def test_a_resumed_sweep_notices_a_changed_value_in_another_module(tmp_path: Pat
         )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_sweep_works_in_a_script_with_ipykernel_imported(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

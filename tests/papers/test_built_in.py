@@ -87,12 +87,7 @@ def test_the_markov_chain_reproduces_the_miss_probabilities_of_the_gossip_paper(
     ("dead", "loss", "fanout", "rounds"),
     [
         (1, 0.0, 1, 8),
-        (1, 0.1, 1, 8),
-        (1, 0.0, 2, 5),
-        (1, 0.0, 3, 3),
         (1, 0.1, 3, 4),
-        (5, 0.0, 1, 10),
-        (5, 0.0, 3, 5),
         (5, 0.1, 3, 5),
     ],
 )

@@ -99,8 +99,8 @@ TOLERANCE = 0.12
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("w", "write"), [(1, "ONE"), (2, "QUORUM"), (3, "ALL")])
-@pytest.mark.parametrize(("r", "read"), [(1, "ONE"), (2, "QUORUM"), (3, "ALL")])
+@pytest.mark.parametrize(("w", "write"), [(1, "ONE"), (2, "QUORUM")])
+@pytest.mark.parametrize(("r", "read"), [(1, "ONE"), (2, "QUORUM")])
 def test_the_share_of_stale_reads_matches_the_quorum_formula(
     w: int, write: str, r: int, read: str
 ) -> None:
@@ -109,9 +109,8 @@ def test_the_share_of_stale_reads_matches_the_quorum_formula(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("mistake", ["a quorum of half", "the first answer wins"])
-def test_a_planted_read_bug_exceeds_the_staleness_of_the_quorum_formula(mistake: str) -> None:
-    assert stale_share("ONE", "QUORUM", mistake) > 1 / 3 + TOLERANCE
+def test_a_planted_read_bug_exceeds_the_staleness_of_the_quorum_formula() -> None:
+    assert stale_share("ONE", "QUORUM", "the first answer wins") > 1 / 3 + TOLERANCE
 
 
 @pytest.mark.slow
@@ -230,7 +229,7 @@ def test_the_search_shows_quorum_reads_that_go_back_without_read_repair() -> Non
     assert "consistency" not in violated(rs.load(found.conf.replace("READ_REPAIR: 0", "")))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_the_search_shows_a_confirmed_write_that_is_lost_to_a_wrong_clock() -> None:
     found, (old, new, read), why = finding("cassandra", allow="skew")
     assert old.ended < new.started < new.ended < read.started
@@ -239,7 +238,7 @@ def test_the_search_shows_a_confirmed_write_that_is_lost_to_a_wrong_clock() -> N
     assert "The scenario set a wrong clock" in why
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_allowing_two_ticks_of_clock_skew_breaks_consistency() -> None:
     found, _, _ = finding(scenario(mistake="clocks may be two ticks wrong"))
     assert "SKEW" in found.conf

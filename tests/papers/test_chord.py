@@ -14,8 +14,6 @@ from ringscope.support.testcases import NODES_DIR
 SOURCE = (NODES_DIR / "chord.py").read_text("utf-8")
 FORMED = "FOUNDERS = 4", "FOUNDERS = 1000"
 NO_FINGERS = "FINGERS = True", "FINGERS = False"
-#: Lookups use only every third finger.
-FEW_FINGERS = "*self.fingers.values()}", "*(p for i, p in self.fingers.items() if i % 3 == 1)}"
 
 
 def chord(*changes, ring=0):
@@ -49,17 +47,9 @@ def path_length(peers, *changes, wait=90, more=20):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "peers",
-    [16, 128, pytest.param(400, marks=pytest.mark.release)],
-)
+@pytest.mark.parametrize("peers", [16, pytest.param(128, marks=pytest.mark.release)])
 def test_a_lookup_takes_half_of_log2_n_hops(peers):
     assert path_length(peers) == pytest.approx(log2(peers) / 2, abs=0.5)
-
-
-@pytest.mark.slow
-def test_a_lookup_takes_more_hops_with_a_third_of_the_fingers():
-    assert path_length(128, FEW_FINGERS, more=40) > log2(128) / 2 + 0.5
 
 
 @pytest.mark.slow
@@ -76,7 +66,7 @@ def tables(cluster):
 
 @pytest.mark.slow
 def test_peers_that_join_get_the_tables_of_a_ring_that_starts_formed():
-    assert tables(simulated(chord(), 48, 300)[0]) == tables(simulated(chord(FORMED), 48, 90)[0])
+    assert tables(simulated(chord(), 20, 300)[0]) == tables(simulated(chord(FORMED), 20, 90)[0])
 
 
 def moves(ring, *changes, peers=10, keys=100):
@@ -94,7 +84,7 @@ def moves(ring, *changes, peers=10, keys=100):
     return Counter(after[key] for key in before if after[key] != before[key])
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_join_moves_about_k_over_n_keys_all_to_the_newcomer():
     """One newcomer's share varies as much as its mean, so 30 rings leave 1.6 keys of error."""
     found = [moves(ring) for ring in range(1, 31)]

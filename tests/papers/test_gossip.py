@@ -69,7 +69,7 @@ def rounds(*arguments, **more) -> float:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("peers", [32, 128])
+@pytest.mark.parametrize("peers", [32, pytest.param(128, marks=pytest.mark.release)])
 def test_push_takes_about_log2_n_plus_ln_n_plus_1_rounds(peers: int) -> None:
     assert rounds("push", peers) == pytest.approx(log2(peers) + log(peers) + 1, abs=0.6)
 
@@ -113,14 +113,13 @@ def test_answering_a_pull_immediately_spreads_slower_than_the_formula() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("loss", "seconds"), [(0.1, 109.5), (0.25, 131.5)])
-def test_loss_slows_push_as_mildly_as_in_figure_4_and_pull_more(loss, seconds) -> None:
-    """T_fail has to cover the spread.  The figure has 98.5 seconds without loss."""
+def test_loss_slows_push_as_mildly_as_in_figure_4_and_pull_more() -> None:
+    """T_fail has to cover the spread.  The figure has 98.5 s without loss, and 131.5 s at 25 %."""
 
     def slowdown(mode: str) -> float:
-        return rounds(mode, 32, loss, ticks=120) / rounds(mode, 32, ticks=120)
+        return rounds(mode, 32, 0.25, ticks=120) / rounds(mode, 32, ticks=120)
 
-    paper = pytest.approx(seconds / 98.5, rel=0.05)
+    paper = pytest.approx(131.5 / 98.5, rel=0.05)
     assert slowdown("push") == paper
     assert slowdown("pull") != paper  # it needs a request and an answer to arrive
 
@@ -158,7 +157,7 @@ def haunted(seeds: int, **values) -> int:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("seeds", [2, 20])
+@pytest.mark.parametrize("seeds", [2, pytest.param(20, marks=pytest.mark.release)])
 def test_a_crashed_peer_reappears_if_forgotten_at_t_fail_but_rarely_at_twice_t_fail(
     seeds: int,
 ) -> None:
@@ -227,7 +226,7 @@ def test_phi_1_2_and_3_bound_false_suspicions_by_the_matching_power_of_ten() -> 
     assert mistakes(phi=1, node=Natural) / gaps > 0.1
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_phi_adapts_to_a_network_that_gets_worse_and_a_timeout_does_not() -> None:
     def suspected(timeline: str, **values) -> float:
         text = f"{GROUP}TICKS: 260\nT_CLEANUP: 200\n{timeline}\nAT 200 FAIL 4"

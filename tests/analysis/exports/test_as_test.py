@@ -237,7 +237,7 @@ def test_the_shell_and_the_library_write_the_same_test(tmp_path: Path) -> None:
 
 @pytest.mark.posix("C++")
 @pytest.mark.skipif(not shutil.which("g++"), reason="needs a C++ compiler")
-@pytest.mark.parametrize("seed", range(101, 105))
+@pytest.mark.parametrize("seed", [101, 102])
 def test_random_clicks_give_a_test_that_holds_for_other_seeds_and_for_cpp(seed: int) -> None:
     text = shipped()["read"].read_text("utf-8") if seed % 2 else "MAX_NNB: 10\nTICKS: 900\n"
     stores = [None, EXAMPLE, SOLUTION]

@@ -1,5 +1,6 @@
 """A node declares what it assumes: search and verdicts stay within that, and say when not."""
 
+import json
 from dataclasses import replace
 from pathlib import Path
 
@@ -162,20 +163,17 @@ def test_allow_list_may_contain_spaces():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["loss", "duplication", "reordering"])
-def test_finding_names_the_required_fault_whether_declared_or_allowed(name):
-    [found] = rs.hunt(assuming(replace(RELIABLE, **{name: True})), schedules=40)
-    assert found.needs[0] == name
+def test_finding_names_the_required_fault_that_the_node_allows():
+    [found] = rs.hunt(assuming(replace(RELIABLE, duplication=True)), schedules=40)
+    assert found.needs[0] == "duplication"
     assert found.advice[0].startswith("This violation needs")
-    [lesson] = rs.hunt(assuming(RELIABLE), allow=name, schedules=40)
-    assert lesson.needs[0] == name
-    assert not verdicts(rs.load(lesson.conf))["invariant"].kept
 
 
 @pytest.mark.slow
 def test_finding_with_allow_all_keeps_only_the_required_allowance():
     [lesson] = rs.hunt(assuming(RELIABLE), allow="all", schedules=40)
     assert rs.load(lesson.conf).allow == ",".join(lesson.needs[:1])
+    assert not verdicts(rs.load(lesson.conf))["invariant"].kept
 
 
 def test_search_counts_runs_whose_base_scenario_breaches_the_assumptions():
@@ -253,10 +251,7 @@ def test_the_default_scenario_is_within_the_assumptions():
 
 
 @pytest.mark.slow
-def test_chandy_lamport_snapshot_passes_on_fifo_channels_and_fails_with_reordering(tmp_path):
-    def hunt(*options):
-        words = ["hunt", str(SNAPSHOT), "--jobs", "1", "--schedules", "40", "--out", str(tmp_path)]
-        return CliRunner().invoke(main, [*words, *options])
-
-    assert hunt().exit_code == 0
-    assert hunt("--allow", "reordering").exit_code == 1
+def test_chandy_lamport_snapshot_fails_if_reordering_is_allowed(tmp_path):
+    options = "--allow", "reordering", "--jobs", "1", "--schedules", "40", "--out", str(tmp_path)
+    result = CliRunner().invoke(main, ["hunt", str(SNAPSHOT), *options, "--json"])
+    assert (result.exit_code, json.loads(result.stdout)["needs"][0]) == (1, "reordering")

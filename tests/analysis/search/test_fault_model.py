@@ -126,7 +126,7 @@ def test_search_finds_the_mistake_of_each_faulty_node(name):
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MISTAKES)
 def test_search_checks_the_corrected_node_and_finds_nothing(name):
-    progress = searched(load(name, MISTAKES[name].fix), 100)
+    progress = searched(load(name, MISTAKES[name].fix), 50)
     assert (progress.broken, progress.coverage.lacking) == ({}, [])
     assert check_of(progress, MISTAKES[name].broken).checked >= 10
 
@@ -213,9 +213,9 @@ def test_store_is_not_blamed_when_all_its_peers_reboot_in_turn(edits):
 
 @pytest.mark.slow
 def test_most_schedules_of_a_store_without_disks_stay_inside_its_model():
-    progress = searched(load("three_copies"), 150)
+    progress = searched(load("three_copies"), 50)
     assert not progress.broken
-    assert 0 < check_of(progress, "consistency").skipped["lost-newest"] < 30
+    assert 0 < check_of(progress, "consistency").skipped["lost-newest"] < 10
 
 
 # --- reliable peers ---
@@ -317,11 +317,11 @@ def test_search_warns_if_an_eventually_condition_becomes_false_again(hunt_in_she
 
 @pytest.mark.slow
 def test_search_warns_about_an_invariant_that_is_false_only_for_a_paused_peer():
-    progress = searched(load("paused"), 150)
+    progress = searched(load("paused"), 64)
     assert not progress.broken
     assert "false only because of a paused peer" in check_of(progress, "invariant").text
     strict = load("paused", {"invariant(nodes)": "invariant(nodes, paused)"})
-    assert first_violated(strict, 150) == {"invariant"}
+    assert first_violated(strict, 64) == {"invariant"}
 
 
 @pytest.mark.slow

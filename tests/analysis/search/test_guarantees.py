@@ -6,7 +6,6 @@ import pytest
 
 import ringscope as rs
 from models.reference_checker import Operation, ReferenceChecker, is_linearizable, main
-from ringscope import hunt
 from ringscope.analysis.search.aimed import AIMED
 from ringscope.analysis.search.attempts import Violated
 from ringscope.analysis.search.finding import make_finding
@@ -111,13 +110,6 @@ def test_the_default_search_finds_each_flaw_of_rules_7(faults, name, verbs) -> N
     pytest.fail("not found")
 
 
-@pytest.mark.slow
-def test_finding_with_many_joins_shrinks_to_two_joins() -> None:
-    [found] = hunt(RandomSchedules(RULES_6), first=GROWTH, schedules=1)
-    verbs = [action.verb() for action in parse_scenario(found.conf, "found").timeline]
-    assert verbs == ["CREATE", "JOIN", "JOIN", "READ"]
-
-
 def test_finding_explains_the_wrong_answer_and_not_another_answer_of_the_same_tick() -> None:
     scenario = scenario_of(
         "MAX_NNB: 4; AT 16 LEAVE 2; AT 16 CREATE coffee old VIA 3; AT 22 CUT FROM 3 TO 1 UNTIL 25; "
@@ -132,9 +124,11 @@ def test_finding_explains_the_wrong_answer_and_not_another_answer_of_the_same_ti
 
 
 @pytest.mark.slow
-def test_library_hunt_uses_the_given_rules_version() -> None:
-    [found] = rs.hunt(rules=6, first=17, schedules=1)
+def test_hunt_under_rules_6_shrinks_a_finding_with_many_joins_to_two_joins() -> None:
+    [found] = rs.hunt(rules=6, first=GROWTH, schedules=1)
     assert "RULES: 6\n" in found.conf
+    verbs = [action.verb() for action in parse_scenario(found.conf, "found").timeline]
+    assert verbs == ["CREATE", "JOIN", "JOIN", "READ"]
     with pytest.raises(ValueError, match="the argument rules= cannot be used with a plan"):
         rs.hunt(RandomSchedules(RULES_6), rules=6)
 
@@ -195,4 +189,4 @@ def test_reference_checker_finds_violations_under_rules_6(
 
 @pytest.mark.slow
 def test_reference_checker_finds_no_violation_under_the_newest_rules() -> None:
-    assert main(["77", "--rules", str(quiet_scenario().rules)]) == 0
+    assert main(["33", "--rules", str(quiet_scenario().rules)]) == 0

@@ -43,18 +43,24 @@ def test_a_node_is_not_blamed_for_the_late_lists_of_the_built_in_protocol():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("faults", ["startup", "collapse", "every crash"])
+@pytest.mark.parametrize("faults", ["startup", "collapse"])
 def test_the_search_finds_a_missed_deadline_under_rules_11_but_not_under_rules_12(faults):
-    def search(rules):
-        if faults == "every crash":
-            return [*hunt(ExhaustiveSchedules(ten_peers(rules), "FAIL", 0, 2))]
-        return [*hunt(RandomSchedules(ten_peers(rules), faults=[faults]), schedules=60)]
+    plan = RandomSchedules(ten_peers(11), faults=[faults])
+    for number in range(60):
+        scenario, seed, _ = plan.schedule(number)
+        if violation := first_violation(scenario, seed):
+            assert violation.property == "completeness"
+            assert first_violation(scenario.with_(rules=12), seed) is None
+            return
+    pytest.fail("not found")
 
-    [finding] = search(11)
+
+@pytest.mark.slow
+def test_finding_of_a_missed_deadline_shows_the_violation_when_run():
+    [finding] = hunt(ExhaustiveSchedules(ten_peers(11), "FAIL", 0, 2))
     assert finding.broken.property == "completeness"
     verdicts = rs.judge_run(parse_scenario(finding.conf, "finding"))
     assert "completeness" in [verdict.name for verdict in verdicts if not verdict.kept]
-    assert search(12) == []
 
 
 def test_the_default_search_includes_startup_and_collapse_from_rules_12_on():

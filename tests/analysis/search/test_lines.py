@@ -119,7 +119,7 @@ def test_code_coverage_is_the_same_in_threads_and_in_other_processes(echo):
                 assert searched(node, executor).code == expected(file)
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_code_coverage_is_the_same_on_dask():
     distributed = pytest.importorskip("distributed")
     options = {"host": "127.0.0.1", "dashboard_address": None, "threads_per_worker": 2}

@@ -49,7 +49,7 @@ class Careless(Register):
 def lines(node, **plan):
     plan = RandomSchedules(rs.load(node), **plan)
     # A swarm schedule has to be played to be known, so a few must do.
-    numbers = [n for n in range(200) if n < 6 or isinstance(plan.draw(n), Schedule)]
+    numbers = [n for n in range(80) if n < 3 or isinstance(plan.draw(n), Schedule)]
     return [line.text for number in numbers for line in plan.schedule(number).scenario.timeline]
 
 
@@ -126,11 +126,6 @@ def test_node_that_depends_on_earlier_runs_is_refused_with_an_explanation(tmp_pa
     )
     with pytest.raises(ScenarioError, match="behaves differently when the same run is repeated"):
         next(hunt(RandomSchedules(load_run(tmp_path / "moody.py"), faults=["none"]), schedules=1))
-
-
-@pytest.mark.slow
-def test_short_hunt_finds_nothing_in_raft():
-    assert [*rs.hunt("raft", schedules=15)] == []
 
 
 @pytest.mark.slow

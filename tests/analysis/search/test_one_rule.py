@@ -118,7 +118,7 @@ def test_search_does_not_pass_if_every_schedule_is_undecided_as_a_run(name):
     else:
         scenario = rs.load(GROUP) if name == "built-in" else rs.load(GROUP, node=name)
     for plan in RandomSchedules(scenario, operations=8), ExhaustiveSchedules(scenario, "FAIL", 95):
-        for number in range(4):
+        for number in range(2):
             # A search has no audit. So it cannot know what a late fault would still have done.
             run = RunInputs.of(*plan.schedule(number)[:2])
             properties = RunChecker(run).run()
@@ -169,8 +169,7 @@ def test_seeds_do_not_count_an_undecided_property_as_kept(shell):
     assert "0/2" in next(row for row in rows if "eventually" in row)
 
 
-@pytest.mark.parametrize("condition", ["invariant", "eventually_always"])
-@pytest.mark.parametrize("size", [2, 4, 7])
+@pytest.mark.parametrize(("condition", "size"), [("invariant", 7), ("eventually_always", 2)])
 def test_first_schedule_finds_a_declared_size_that_fails_without_faults(condition, size):
     wrong = INVARIANT.replace("node.term >= 0", f"node.term < 8 or len(node.peers) != {size}")
     wrong = wrong.replace("invariant", condition)

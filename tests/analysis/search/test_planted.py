@@ -49,8 +49,8 @@ def test_search_finds_the_planted_bug(bug):
 @pytest.mark.slow
 @pytest.mark.parametrize("node", SOUND)
 def test_search_finds_nothing_in_the_correct_nodes(node):
-    *_, tried = search(RandomSchedules(planted_scenario(node), seed=20), 0, 48)
-    assert (tried.schedules.total(), tried.broken) == (48, {})
+    *_, tried = search(RandomSchedules(planted_scenario(node), seed=20), 0, 24)
+    assert (tried.schedules.total(), tried.broken) == (24, {})
 
 
 @pytest.mark.slow

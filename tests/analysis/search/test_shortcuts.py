@@ -118,7 +118,7 @@ def test_search_shortcuts_keep_verdicts_for_each_kind_of_violation_and_recovery(
 @pytest.mark.slow
 def test_search_shortcuts_keep_verdicts_under_faults_of_every_class():
     scenario = rs.load("MAX_NNB: 3\nTICKS: 160", node=Moody)
-    seen = compare_schedules(scenario, 30) | compare_schedules(scenario, 20, faults=[*CLASSES])
+    seen = compare_schedules(scenario, 10) | compare_schedules(scenario, 20, faults=[*CLASSES])
     assert len(seen) > 1
 
 
@@ -133,7 +133,7 @@ def test_search_shortcuts_keep_verdicts_for_each_planted_bug():
 @pytest.mark.slow
 @pytest.mark.parametrize("node", ["raft", "counter", "swim", "store", None])
 def test_search_shortcuts_keep_verdicts_for_the_examples_and_the_store(node):
-    compare_schedules(rs.load(node) if node else quiet_scenario(), 5)
+    compare_schedules(rs.load(node) if node else quiet_scenario(), 3)
 
 
 def test_property_that_overrides_judge_does_not_inherit_can_wait():

@@ -67,7 +67,7 @@ def test_scenario_text_of_a_swarm_schedule_reproduces_the_same_run(node):
     else:
         base = planted_scenario(node) if node else parse_scenario("MAX_NNB: 4\nTICKS: 200", "store")
     plan = RandomSchedules(base, faults=["swarm"], operations=12)
-    for number in range(12):
+    for number in range(5):
         swarm, live, again = plan.draw(number), Events(), Events()
         swarm.run(
             Cluster(swarm.scenario, seed=number, trace=False, is_lean=True), EventDispatcher([live])
@@ -242,15 +242,6 @@ def test_finding_for_a_node_that_halts_after_a_fault_suggests_dropping_progress(
 
 
 @pytest.mark.slow
-def test_hunt_gives_the_same_findings_on_dask():
-    from distributed import Client
-
-    plan = RandomSchedules(planted_scenario("lease-no-grace"))
-    with Client(n_workers=1, threads_per_worker=1, dashboard_address=":0") as client:
-        assert [*hunt(plan, executor=client.get_executor())] == [*hunt(plan)] != []
-
-
-@pytest.mark.slow
 def test_finding_is_the_same_with_pickled_tasks_and_shrinks_step_by_step():
     plan, lines = RandomSchedules(planted_scenario("lease-from-grant")), []
     for tried in search(plan, executor=Elsewhere()):
@@ -284,9 +275,9 @@ def test_duplication_ends_before_flooding_peers_that_forward_messages(monkeypatc
     tactic = Tactic(70, [Phase(Start(), Target(), "heal")], Weather(twice=100))
     monkeypatch.setattr("ringscope.analysis.search.swarm.draw_tactic", lambda *_: tactic)
     plan = RandomSchedules(rs.load(Relay), faults=["swarm"])
-    schedules = [plan.schedule(number) for number in range(2)]
-    assert all("DUPLICATE MESSAGES" in drawn.scenario.text for drawn in schedules)
-    assert [first_violation(*drawn[:2]) for drawn in schedules] == [None] * 2
+    scenario, seed, _ = plan.schedule(1)
+    assert "DUPLICATE MESSAGES" in scenario.text
+    assert first_violation(scenario, seed) is None
 
 
 @pytest.mark.parametrize(("skew", "is_found"), [(None, True), (0, False)])

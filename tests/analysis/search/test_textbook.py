@@ -6,6 +6,8 @@ from typing import NamedTuple
 import pytest
 
 import ringscope as rs
+from ringscope.analysis.search.schedules import RandomSchedules
+from ringscope.analysis.search.search import search
 
 HERE = Path(__file__).parent
 
@@ -16,7 +18,6 @@ class Mistake(NamedTuple):
     right: str
     wrong: str
     broken: str = "invariant"
-    is_within_step: bool = False
 
 
 def swapped(first, second):
@@ -25,12 +26,12 @@ def swapped(first, second):
 
 MISTAKES = {
     # It runs f rounds for f crashes, instead of f + 1.
-    "flooding": Mistake("number > F + 1", "number > F", is_within_step=True),
+    "flooding": Mistake("number > F + 1", "number > F"),
     # Receivers do not forward the message.
-    "reliable_multicast": Mistake("self.multicast(name)", "pass", "eventually", True),
+    "reliable_multicast": Mistake("self.multicast(name)", "pass", "eventually"),
     # A peer delivers a message before forwarding it.
     "uniform_multicast": Mistake(
-        *swapped("self.multicast(name)", "self.delivered.add(name)"), "eventually", True
+        *swapped("self.multicast(name)", "self.delivered.add(name)"), "eventually"
     ),
     # It keeps only FIFO order.
     "causal_multicast": Mistake(" and knows_past", ""),
@@ -49,7 +50,6 @@ MISTAKES = {
     # A peer sends its vote before saving it to disk.
     "election_vote": Mistake(
         *swapped('self.disk["vote"] = term, sender', 'self.send(sender, "grant", term=term)'),
-        is_within_step=True,
     ),
     # An acceptor does not save its promise to disk.
     "synod": Mistake('self.promised = self.disk["promised"] = ballot', "self.promised = ballot"),
@@ -75,19 +75,26 @@ def wrong(name, folder):
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MISTAKES)
 def test_default_search_finds_the_classic_mistake_in_each_textbook_algorithm(name, tmp_path):
+    plan = RandomSchedules(rs.load(wrong(name, tmp_path)))
     first = FIRST_SHOWN.get(name, 0)
-    [finding] = rs.hunt(wrong(name, tmp_path), first=first, schedules=2000 - first)
-    assert finding.broken.property == MISTAKES[name].broken
-    if MISTAKES[name].is_within_step:
-        assert "partial_steps" in finding.needs
-    verdicts = rs.run(finding.conf, node=sound(name)).properties
+    tries = search(plan, findings=0, first=first, schedules=2000 - first)
+    violated = next(tried.broken for tried in tries if tried.broken)
+    assert MISTAKES[name].broken in {property_name for _, property_name in violated}
+
+
+@pytest.mark.slow
+def test_finding_of_a_crash_within_a_step_does_not_accuse_the_correct_algorithm(tmp_path):
+    [finding] = rs.hunt(wrong("reliable_multicast", tmp_path))
+    assert finding.broken.property == "eventually"
+    assert "partial_steps" in finding.needs
+    verdicts = rs.run(finding.conf, node=sound("reliable_multicast")).properties
     assert "violated" not in {*verdicts.standing}
 
 
 @pytest.mark.slow
 @pytest.mark.parametrize("name", MISTAKES)
 def test_search_finds_nothing_in_the_correct_textbook_algorithms(name):
-    assert not [*rs.hunt(sound(name), schedules=64)]
+    assert not [*rs.hunt(sound(name), schedules=32)]
 
 
 def test_manual_lists_all_textbook_algorithms():

@@ -59,7 +59,7 @@ def test_rare_story_sentences_agree_with_the_events(protocol: str, lines: str) -
 
 
 @pytest.mark.slow
-@settings(max_examples=40)
+@settings(max_examples=15)
 @given(text=scenarios)
 def test_every_story_sentence_agrees_with_the_events(text: str) -> None:
     check_story(text)

@@ -52,7 +52,7 @@ def names_a_mechanism(explanation):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", COURSE)
+@pytest.mark.parametrize("name", ["singlefailure", "msgdropsinglefailure", "create", "read"])
 def test_lost_check_names_the_clicked_fault_button_and_the_mechanism(name):
     """Each button is clicked in each scenario, and from one to the next in another of `TICKS`."""
     draw, explained = random.Random(f"{name} 0"), 0

@@ -43,7 +43,7 @@ def planted_steps(name):
     return [*faulty_steps(wrong, conf, faulty_lines(sound, wrong))]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_each_reason_for_marking_a_step_finds_the_faulty_line_more_often_than_not():
     steps = [pair for name in planted.BUGS for pair in planted_steps(name)]
     found = [(step.fact.unusual.reasons, is_right) for step, is_right in steps if step.suspect]
@@ -52,7 +52,7 @@ def test_each_reason_for_marking_a_step_finds_the_faulty_line_more_often_than_no
     assert sum(is_right for _, is_right in found) >= max(15, 0.75 * len(found))
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_essential_steps_include_a_call_of_the_faulty_line_for_most_planted_bugs():
     missed = [
         name

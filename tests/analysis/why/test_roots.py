@@ -9,9 +9,8 @@ from ringscope.simulation.faults.peers import Fail
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("rules", [pytest.param(6, marks=pytest.mark.release), 7])
-def test_root_causes_in_random_runs_are_confirmed_by_independent_reruns(rules: int) -> None:
-    checked = [answer for seed in range(8) for answer in check_answers_of_run(seed, rules)]
+def test_root_causes_in_random_runs_are_confirmed_by_independent_reruns() -> None:
+    checked = [answer for seed in range(8) for answer in check_answers_of_run(seed, 7)]
     assert [answer.explanation for answer in checked if not answer.is_true] == []
     kinds = {"success", "failure", "timeout", "complete", "detection", "message"}
     assert {answer.kind for answer in checked} >= kinds

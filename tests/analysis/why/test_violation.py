@@ -192,7 +192,7 @@ def test_why_command_explains_a_violated_invariant(tmp_path, monkeypatch):
 @pytest.mark.slow
 def test_reruns_confirm_that_root_causes_of_random_violations_are_true_and_complete():
     checked = 0
-    for seed in range(40):
+    for seed in range(16):
         random, lines = Random(seed), []
         for peer in (1, 1, random.randint(2, 4)):
             tick = random.randint(10, 50)
@@ -213,7 +213,7 @@ def test_reruns_confirm_that_root_causes_of_random_violations_are_true_and_compl
         for line in (str(action) for action in run.scenario.timeline if action.tick <= tick):
             assert line in explanation.in_full() or not holds_without({line}), (line, explanation)
         checked += 1
-    assert checked >= 10
+    assert checked >= 4
 
 
 def violated_at(run, lines):

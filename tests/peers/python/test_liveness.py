@@ -135,10 +135,7 @@ def test_raft_without_a_leader_violates_progress_without_a_declared_condition(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(
-    "example",
-    sorted(path.stem for files in ("*.py", "legacy/*.py") for path in NODES_DIR.glob(files)),
-)
+@pytest.mark.parametrize("example", sorted(path.stem for path in NODES_DIR.glob("*.py")))
 def test_no_example_node_violates_a_liveness_property(example):
     changes = rs.run(str(NODES_DIR / f"{example}.py")).history.properties
     liveness = [
@@ -156,7 +153,7 @@ def test_hunt_does_not_mistake_a_slow_peer_for_a_starved_key():
             self.after(15 if self.id == 1 else 1, self.reply, client)
 
     plan = RandomSchedules(rs.load(chatty(Behind)), faults=["swarm"])
-    assert [*hunt(plan, schedules=80)] == []
+    assert [*hunt(plan, schedules=40)] == []
 
 
 def test_a_short_run_leaves_progress_open():

@@ -343,7 +343,7 @@ class Looping(rs.Node):
             pass
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_an_endless_loop_in_a_notebook_class_is_stopped(monkeypatch):
     monkeypatch.setitem(globals(), "STEP", 0)
     assert "this loop has not ended" in repr(rs.run(Looping))

@@ -186,7 +186,7 @@ def test_a_stored_node_copy_cannot_write_outside_its_folder(tmp_path):
         load_node(tmp_path / "copy.py")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_pickled_notebook_class_carries_its_imported_modules(tmp_path, monkeypatch):
     monkeypatch.syspath_prepend(tmp_path)
     (tmp_path / "my_timing.py").write_text("LIMIT = 15")

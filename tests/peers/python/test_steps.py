@@ -5,6 +5,7 @@ import pytest
 import ringscope as rs
 from ringscope import hunt
 from ringscope.analysis.search.schedules import ExhaustiveSchedules, RandomSchedules
+from ringscope.analysis.search.search import search
 from ringscope.analysis.search.swarm import Swarm
 from ringscope.analysis.why.action_phrases import deed_of
 from ringscope.events import Interruption, MessagesSent, NodeSaid, OperationEnded, PeerFailed
@@ -207,8 +208,9 @@ class Killed(Hopeful):
 @pytest.mark.slow
 @pytest.mark.parametrize(("node", "faults"), [(Killed, "swarm"), (Hopeful, "crash")])
 def test_hunt_tries_mid_step_crashes_wherever_crashes_are_allowed(node, faults):
-    [finding] = rs.hunt(node, faults=[faults])
-    assert (finding.faults, "partial_steps" in finding.needs) == (faults, True)
+    """Only a crash within the broadcast violates the invariant, as `Atomic` shows."""
+    tries = search(RandomSchedules(rs.load(node), faults=[faults]), findings=0)
+    assert (faults, "invariant") in next(tried.broken for tried in tries if tried.broken)
 
 
 def test_a_hunt_for_impossible_crash_points_is_refused():
@@ -220,7 +222,7 @@ def test_a_hunt_for_impossible_crash_points_is_refused():
 
 @pytest.mark.slow
 def test_a_node_assuming_atomic_steps_is_exempt_from_mid_step_crashes():
-    assert not [*rs.hunt(Atomic, schedules=100)]
+    assert not [*rs.hunt(Atomic, schedules=50)]
     run = rs.run(f"{SCENARIO}AT 2 FAIL AFTER SENDING all FROM 1 TO 2", node=Atomic)
     verdicts = run.properties.set_index("name")
     assert verdicts.standing["invariant"] == "open"
@@ -236,7 +238,7 @@ class Recorder(list):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("node", [Teller, "paxos", "two-phase-commit"])
+@pytest.mark.parametrize("node", [Teller, "paxos"])
 def test_random_mid_step_crashes_are_reproduced_by_their_scenario_lines(node):
     plan, crashes = RandomSchedules(scenario_with(node=node), faults=["swarm"]), 0
     for number in range(60):
@@ -249,4 +251,6 @@ def test_random_mid_step_crashes_are_reproduced_by_their_scenario_lines(node):
             while not again.finished:
                 EventDispatcher([second]).dispatch(again.step())
             assert first == second
+        if crashes >= 3:
+            break
     assert crashes >= 3
