@@ -35,7 +35,7 @@ def shell(*words: str):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("old", "new", "cause"), [
-    (REPAIR, "in list(self.store.items())[:2]:", "bug"),
+    pytest.param(REPAIR, "in list(self.store.items())[:2]:", "bug", marks=pytest.mark.release),
     ("QUORUM = 2", "QUORUM = 1", "points"),
 ], ids=["repair of two keys", "quorum of one"])  # fmt: skip
 def test_first_finding_of_a_wrong_store_is_a_bug_within_the_assignment(old, new, cause):
