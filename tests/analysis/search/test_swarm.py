@@ -241,7 +241,7 @@ def test_finding_for_a_node_that_halts_after_a_fault_suggests_dropping_progress(
     assert "write properties = ['consistency'] in its class" in found.conf
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_finding_is_the_same_with_pickled_tasks_and_shrinks_step_by_step():
     plan, lines = RandomSchedules(planted_scenario("lease-from-grant")), []
     for tried in search(plan, executor=Elsewhere()):

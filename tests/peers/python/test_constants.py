@@ -275,7 +275,7 @@ def test_scenario_text_can_set_constants_of_the_node_argument():
     assert [*rs.sweep(HEAD + "COPIES: 4", "messages", seed=1, node=Chatter).messages] == [16]
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_a_sweep_of_constants_gives_the_same_result_in_a_worker_process():
     with ProcessPoolExecutor(1, get_context("spawn")) as executor:
         assert sweep_chatter(executor) == sweep_chatter()

@@ -117,7 +117,7 @@ def test_progress_recovers_with_an_answer():
     assert (found.violated_at, found.standing) == (70, "holds")
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_raft_without_a_leader_violates_progress_without_a_declared_condition(
     tmp_path, monkeypatch
 ):

@@ -88,7 +88,7 @@ def test_a_write_that_is_still_being_resent_is_part_of_the_state():
     assert state_hash(cluster) != before
 
 
-@pytest.mark.slow
+@pytest.mark.release
 def test_99_percent_of_confirmed_keys_have_three_copies_within_6_ticks_at_10_percent_loss():
     old, new = (measure(range(20), rules) for rules in (11, 12))
     assert len(new) >= len(old) > 950
