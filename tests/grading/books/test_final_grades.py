@@ -57,6 +57,7 @@ def test_one_log_of_four_is_scaled_from_the_whole_assignment(invoke, options):
     assert (cells(result), result.exit_code) == ({"Bob": "3.33"}, 1)
 
 
+@pytest.mark.release
 @pytest.mark.slow
 @NEEDS_MAKE
 def test_a_classmate_without_a_program_does_not_change_the_maximum(invoke):
@@ -283,6 +284,7 @@ def test_a_book_gives_gradescope_the_score_of_the_autograder(invoke):
     assert (result.exit_code, "sa2: there are source files but no" in result.stderr) == (2, True)
 
 
+@pytest.mark.release
 @pytest.mark.slow
 @NEEDS_MAKE
 def test_junit_fails_with_the_exit_code_if_only_the_best_run_passes(invoke):
@@ -294,6 +296,7 @@ def test_junit_fails_with_the_exit_code_if_only_the_best_run_passes(invoke):
     assert (result.exit_code, "another run has lost points" in result.stdout) == (1, True)
 
 
+@pytest.mark.release
 @pytest.mark.slow
 @NEEDS_MAKE
 def test_node_timeout_reports_the_time_limit_and_the_source_line(invoke):

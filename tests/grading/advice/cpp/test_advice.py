@@ -36,14 +36,6 @@ def test_the_blank_template_gets_a_first_step(tmp_path):
     assert (cause.kind, cause.place, cause.function, cause.peer) == ("start", "", "recvCallBack", 1)
 
 
-def test_full_marks_leave_nothing_to_fix(tmp_path):
-    current_grade = current_grade_of(node_code(mp1(tmp_path, FIXED)))
-    assert ([scenario.points for scenario in current_grade.scenarios], current_grade.next) == (
-        [30, 30, 30],
-        None,
-    )
-
-
 def test_a_warning_of_the_compiler_comes_first_if_points_are_lost(tmp_path):
     folder = mp1(tmp_path, FIXED, ("entry.id == heard.id", "entry.id = heard.id"))
     _, warning, advice, *_ = current_grade_of(node_code(folder)).lines()
@@ -54,13 +46,18 @@ def test_a_warning_of_the_compiler_comes_first_if_points_are_lost(tmp_path):
     assert advice.startswith("Fix next: A new member overwrites another member")
 
 
-def test_compiler_warning_is_not_shown_with_full_marks(tmp_path):
+def test_full_marks_leave_nothing_to_fix_and_hide_the_compilers_warnings(tmp_path):
     slip = "  heartbeat++;", "  if (heartbeat = heartbeat + 1) {}"
     code = node_code(mp1(tmp_path, FIXED, slip))
-    assert (len([*current_grade_of(code).lines()]), code.warnings()) == (1, [])
+    current_grade = current_grade_of(code)
+    assert [scenario.points for scenario in current_grade.scenarios] == [30, 30, 30]
+    assert (current_grade.next, len([*current_grade.lines()]), code.warnings()) == (None, 1, [])
 
 
-@pytest.mark.parametrize(("call", "reported"), [("same(1);", 0), ("if (same(1)) return;", 1)])
+@pytest.mark.parametrize(
+    ("call", "reported"),
+    [("same(1);", 0), pytest.param("if (same(1)) return;", 1, marks=pytest.mark.release)],
+)
 def test_a_missing_return_is_suspected_only_if_its_result_is_used(tmp_path, call, reported):
     folder = mp1(tmp_path, ("void MP1Node::tell", "bool MP1Node::same(int) {}\nvoid MP1Node::tell"))
     edited(folder, "MP1Node.h", "  void merge(", "  bool same(int);\n  void merge(")
@@ -87,6 +84,7 @@ def test_observed_run_writes_the_same_log_as_the_graded_run(tmp_path):
     assert LiveCppRun(inputs).log.lines == graded.lines
 
 
+@pytest.mark.release
 def test_advice_for_a_store_on_a_blank_mp1_points_to_mp1(tmp_path):
     folder = shutil.copytree(SOLUTION, tmp_path / "mp2")
     for name in "MP1Node.cpp", "MP1Node.h":
@@ -108,6 +106,7 @@ def test_check_that_was_lost_before_a_crash_comes_first(tmp_path):
     assert (cause.id, "Later the program crashes" in cause.finding) == ("join-unlogged", True)
 
 
+@pytest.mark.release
 def test_unsigned_countdown_is_blamed_for_a_crash_in_its_loop(tmp_path):
     loop = "i = list.size(); i--;", "i = list.size() - 1; i >= 0; i--"
     folder = mp1(tmp_path, loop, ("list[i].timestamp", "list.at(i).timestamp"))

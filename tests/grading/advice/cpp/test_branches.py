@@ -101,6 +101,7 @@ def test_advice_names_the_faulty_branch_of_a_store(tmp_path: Path, mistake: str)
     assert_heading(cause, folder, "MP2Node.cpp", line)
 
 
+@pytest.mark.release
 @pytest.mark.slow
 def test_advice_stays_if_the_probes_do_not_compile(tmp_path: Path) -> None:
     clash = "const int TFAIL", "int ringscope_record;\nconst int TFAIL"

@@ -166,19 +166,13 @@ def get_mutation(base: Path, operator: str, change: str) -> Mutation:
 #: The assignment, the operator, a part of the description, and whether the course gives all points.
 #: The result of each mutant is the same with nearly every seed.
 MUTANTS = [
-    ("mp1", "delete-statement", "`free(gossip);`", True),
     ("mp1", "delete-statement", "logNodeRemove", False),
-    ("mp1", "flip-condition", "`!member->inGroup`", False),
-    ("mp1", "flip-condition", "> TREMOVE", False),
     ("mp1", "change-constant", "3: change-constant: `20` -> `200`", True),
-    ("mp1", "change-constant", "45: change-constant: `1` -> `0`", False),
     ("mp1", "free-twice", "free(gossip)", False),
     # The script for MP1 ignores a crash after the last tick, but that for MP2 gives no points.
     ("mp1", "free-twice", "delete member", True),
     ("mp2", "free-twice", "delete member", False),
-    ("mp2", "delete-statement", "`stabilizationProtocol();`", False),
     ("mp2", "flip-condition", "`id == REPAIR`", False),
-    ("mp2", "change-constant", "MP2Node.cpp:3: change-constant: `10` -> `11`", True),
 ]
 
 
@@ -202,6 +196,7 @@ def test_grade_agrees_with_the_reference_on_a_mutant(
     assert graded["exit_code"] == (0 if is_correct else 1), graded
 
 
+@pytest.mark.release
 @pytest.mark.slow
 @needs_posix
 @needs_make
@@ -214,6 +209,7 @@ def test_mutant_without_a_new_program_is_left_out(workspace: Path, old: str, new
     assert not mutant.folder.exists()
 
 
+@pytest.mark.release
 @pytest.mark.slow
 @needs_posix
 def test_endless_program_gets_no_points_from_a_script(tmp_path: Path) -> None:

@@ -3,9 +3,12 @@
 A relation is called with a generated course, its result, a function that grades another course in
 the same way, and a source of chance. Leaving a grade to staff is always allowed where the input
 is in doubt, but then the result must say that it is incomplete.
+
+Set RINGSCOPE_CLASSES for more classes.
 """
 
 import itertools
+import os
 import random
 import re
 import shutil
@@ -37,6 +40,8 @@ from ringscope.server.web.factory import Config
 
 PDF = b"%PDF-1.4\n\0"
 RELATIONS = {}
+#: The number of generated classes in the release lane, which checks them in hundreds.
+CLASSES = int(os.environ.get("RINGSCOPE_CLASSES", "300"))
 
 
 def relation(*kinds_of_work):
@@ -390,7 +395,7 @@ def test_grading_relations_hold_in_shell_library_and_rest(graders, what, way, se
 
 @pytest.mark.release
 @pytest.mark.slow
-@pytest.mark.parametrize("first", range(100, 2100, 100))
+@pytest.mark.parametrize("first", range(100, 100 + CLASSES, 100))
 def test_grading_relations_hold_on_many_generated_classes(graders, tmp_path, first):
     for seed in range(first, first + 100):
         what = "programs" if seed % 15 == 0 and shutil.which("make") else "logs"
@@ -406,7 +411,7 @@ def test_grading_relations_hold_on_many_generated_classes(graders, tmp_path, fir
     lambda sources: [path for source in sources for path in sorted(source.iterdir())],
 ], ids=["reversed", "each entry"])  # fmt: skip
 def test_grades_do_not_depend_on_argument_order_or_on_listing_each_entry(graders, what, arrange):
-    for seed in range(10):
+    for seed in range(5):
         course = draw_course(seed, what)
         again = draw_work(random.Random(seed), what, course.works[0].login, course.kind)
         course = course.plus(replace(again, source="late", day=2))

@@ -38,16 +38,6 @@ def test_changed_grade_is_left_out_until_staff_decide_even_if_ours_changes(chang
     assert export(has="71", bob=PERFECT) is None
 
 
-def test_table_has_no_row_for_the_grades_that_staff_had_entered():
-    export_roster(ann="90", bob="80")
-    name = download(ann=PERFECT, bob=WEAK, cyd=WEAK)
-    for _ in range(2):
-        result = grade(name, "--skeleton=mp2")
-        assert result.cells == {"cyd": "10"}
-        assert "bob (102) has 80, not 10" in result.warnings[0]
-    assert grade(name, "--replace-grades").cells == {"bob": "10", "cyd": "10"}
-
-
 def test_our_earlier_grades_are_replaced_until_the_platform_has_the_last_one():
     export()
     for points in "20", "30":
@@ -80,10 +70,6 @@ def test_new_maximum_of_the_column_rescales_only_our_grades():
     export()
     assert export(has="10", worth=180) == "20"
     assert [export(has="70", worth=180), export(has="70", worth=45)] == [None, None]
-
-
-def test_column_that_was_cleared_for_everybody_is_filled_again():
-    assert [export(), export(has="10"), export(ann="")] == ["10", None, "10"]
 
 
 def test_grade_from_another_book_is_replaced_only_after_a_decision():

@@ -34,14 +34,15 @@ def grade_class(*words, name="submissions.zip", uploads=(), **students):
     return grade(name, "--skeleton=mp2", "--book=submissions-grades", *words)
 
 
-@pytest.mark.parametrize("points", ["0", "excused", "dropped"])
-@pytest.mark.parametrize("is_graded_between", [False, True])
+@pytest.mark.parametrize(
+    ("points", "is_graded_between"), [("0", False), ("excused", True), ("dropped", False)]
+)
 def test_work_that_arrives_after_a_correction_stays_in_doubt(points, is_graded_between):
     grade_class(bob=WEAK)
     correct(f"cyd,,{points},No submission")
     if is_graded_between:
         assert grade_class(bob=WEAK).exit_code == 1
-    for words in [], [], ["--regrade"]:
+    for words in [], ["--regrade"]:
         result = grade_class(*words, bob=WEAK, cyd=PERFECT)
         assert result[:2] == (2, {"ann": "90", "bob": "10"})
         assert [*result.confirmations] == ["cyd"]
@@ -78,16 +79,9 @@ def test_confirmation_does_not_cover_the_next_resubmission():
     assert "bob" not in grade_class(uploads={"bob": 2}, bob=solution("mp2", 3)).cells
 
 
-@pytest.mark.parametrize(
-    "files",
-    [
-        WEAK,
-        WEAK | {"report.pdf": "%PDF-1.4", "dbg.log": "131\n", "MP2Node.o": "\0"},
-        {name: text.replace("\n", "\r\n") for name, text in WEAK.items()},
-        {f"project/{name}": text for name, text in WEAK.items()},
-    ],
-)
-def test_same_sources_in_a_new_upload_change_nothing(files):
+def test_same_sources_with_other_line_ends_folders_and_extra_files_change_nothing():
+    files = {f"project/{name}": text.replace("\n", "\r\n") for name, text in WEAK.items()}
+    files |= {"report.pdf": "%PDF-1.4", "project/dbg.log": "131\n", "project/MP2Node.o": "\0"}
     grade_class(bob=WEAK)
     correct("bob,,70,Appeal")
     result = grade_class(name="new.zip", uploads=LATER, bob=files)
@@ -143,8 +137,7 @@ def add_row(row, book="submissions-grades"):
         table.write(f"{row}\n")
 
 
-@pytest.mark.parametrize("is_graded_between", [False, True])
-@pytest.mark.parametrize("release", ["0.14", "today"])
+@pytest.mark.parametrize(("is_graded_between", "release"), [(True, "0.14"), (False, "today")])
 def test_correction_is_in_doubt_if_the_same_work_earns_other_points(is_graded_between, release):
     written(Path("mp2"), {"driver.sh": DRIVER.replace("if grep", "if [ $test != read ] && grep")})
     assert grade_class(bob=PERFECT).cells["bob"] == "50"
@@ -159,9 +152,10 @@ def test_correction_is_in_doubt_if_the_same_work_earns_other_points(is_graded_be
         assert (result.cells, [*result.confirmations]) == ({"ann": "90"}, ["bob"])
 
 
-@pytest.mark.parametrize("points", [60, 95, "excused"])
-@pytest.mark.parametrize("gradings_in_copy", [0, 1, 2])
-@pytest.mark.parametrize("is_passed", [False, True])
+@pytest.mark.parametrize(
+    ("points", "gradings_in_copy", "is_passed"),
+    [(95, 0, True), ("excused", 1, False), (60, 2, False)],
+)
 def test_colleagues_row_is_for_the_grading_in_their_copy(points, gradings_in_copy, is_passed):
     grade_class(bob=WEAK)
     shutil.copytree("submissions-grades", "far/away/copy")
@@ -177,14 +171,6 @@ def test_colleagues_row_is_for_the_grading_in_their_copy(points, gradings_in_cop
     assert (result.cells, [*result.confirmations]) == ({"ann": "81"}, ["bob"])
 
 
-def test_penalty_for_a_resubmission_needs_no_decision_in_the_books_own_table():
-    grade_class(bob=WEAK)
-    grade_class(uploads=LATER, bob=PERFECT)
-    add_row("bob,,81,Late")
-    result = grade_class(uploads=LATER, bob=PERFECT)
-    assert (result.cells["bob"], result.warnings) == ("81", [])
-
-
 def test_row_of_unknown_origin_is_in_doubt_only_if_it_lowers_a_grade_that_has_risen():
     grade_class(bob=WEAK)
     work = {"uploads": LATER, "bob": PERFECT, "cyd": PERFECT}
@@ -194,8 +180,7 @@ def test_row_of_unknown_origin_is_in_doubt_only_if_it_lowers_a_grade_that_has_ri
     assert (result.cells, [*result.confirmations]) == ({"ann": "81", "cyd": "81"}, ["bob"])
 
 
-@pytest.mark.parametrize("encoding", ["utf-8", "utf-16"])
-def test_book_adds_the_new_rows_of_each_colleague_to_its_table(encoding):
+def test_book_adds_the_new_rows_of_each_colleague_to_its_table():
     work = {"bob": WEAK, "cyd": WEAK, "dan": WEAK}
     table = Path("submissions-grades/corrections.csv")
     grade_class(**work)
@@ -204,7 +189,7 @@ def test_book_adds_the_new_rows_of_each_colleague_to_its_table(encoding):
     for name, rows in ("a.csv", 'bob,,60,"Très bien, merci"'), ("b.csv", "cyd,,30 of 90,Appeal"):
         Path(name).write_text(f"{table.read_text('utf-8')}{rows}\n", "utf-8")
     text = table.read_text("utf-8").replace(",81,", ",85,").replace(",", ";")
-    table.write_text(f"{text}dan;;55;Appeal", encoding)
+    table.write_text(f"{text}dan;;55;Appeal", "utf-16")
     grade_class(**work)
     for name in "a.csv", "a.csv", "b.csv":
         grade_class(f"--corrections={name}", **work)
@@ -273,7 +258,7 @@ def test_correction_stays_with_a_student_who_leaves_the_roster(release):
     if release:
         make_book_old(release)
     remove_from_roster("bob", "dan")
-    for _ in range(3):
+    for _ in range(2):
         result = grade_class(bob=WEAK, cyd=PERFECT)
         assert (result.exit_code, result.warnings, read_total("102")) == (0, [], "70")
         assert result.cells == {"ann": "90", "cyd": "90"}

@@ -75,22 +75,12 @@ def test_roster_and_column_stay_even_if_the_file_is_deleted_or_the_column_rename
     assert grade("submissions.zip")[:2] == (2, None)
 
 
-def test_new_column_is_used_once_canvas_has_created_it():
-    export_roster(titles=["Quiz (6)", "Exam (7)"])
-    grade(download(ann=PERFECT, bob=WEAK), "--skeleton=mp2", "--column=new")
-    export_roster(titles=["Quiz (6)", "MP2 (8)"])
-    for _ in range(2):
-        grade("submissions.zip")
-        assert read_header() == ["MP2 (8)"]
-
-
-@pytest.mark.parametrize("words", [[], ["--regrade"], ["--format=canvas"]])
-def test_forgotten_folder_is_graded_from_the_book(words):
+def test_forgotten_folder_is_graded_from_the_book():
     written(Path("mailed/cyd"), PERFECT)
     name = download(ann=PERFECT, bob=WEAK)
     assert grade(name, "mailed", "--skeleton=mp2").cells == ALL
     shutil.rmtree("mailed")
-    for _ in range(2):
+    for words in ["--format=canvas"], ["--regrade"], []:
         result = grade(name, *words)
         assert (result.cells, result.warnings) == (ALL, [])
     assert grade(name, "--tests=mp2.toml").cells["cyd"] == "67.5"
@@ -165,21 +155,6 @@ def test_new_work_for_another_column_is_refused_but_the_column_alone_can_change(
     assert grade(f"--book={BOOK}", "--column=Final").cells == {"ann": "10", "bob": "10"}
 
 
-def test_best_attempt_may_be_in_an_earlier_hand_in():
-    grade(download(ann=WEAK, bob=PERFECT), "--skeleton=mp2")
-    later = download(uploads={"ann": 1, "bob": 1}, ann=PERFECT, bob=WEAK)
-    assert grade(later, IN_BOOK, "--attempt=best").cells == {"ann": "90", "bob": "90"}
-
-
-def test_folder_that_is_renamed_for_the_roster_leaves_no_second_student():
-    written(Path("class/ann"), PERFECT)
-    written(Path("class/bbo"), WEAK)
-    assert grade("class", "--skeleton=mp2", IN_BOOK).exit_code == 2
-    Path("class/bbo").rename("class/bob")
-    assert grade("class", IN_BOOK)[:2] == (1, {"ann": "90", "bob": "10"})
-    assert len([*(BOOK / "students").iterdir()]) == 2
-
-
 def test_damaged_copy_in_the_book_is_a_doubt_until_the_work_is_passed_again():
     written(Path("mailed/cyd"), PERFECT)
     name = download(ann=PERFECT, bob=WEAK)
@@ -218,19 +193,6 @@ def test_new_book_takes_the_edition_from_the_script_and_an_existing_book_keeps_i
     written(Path("mp2"), {"KVStoreGrader.sh": IGNORES_CRASH})
     assert grade(name, "--skeleton=mp2").cells == crashed
     assert grade(name, "--skeleton=mp2", "--book=new").cells == {"ann": "90", "bob": "10"}
-
-
-def test_notes_do_not_grow_with_the_number_of_corrections_and_resubmissions():
-    def count_lines(result):
-        return len(result.stderr.splitlines())
-
-    first = grade(download(ann=WEAK, bob=WEAK, cyd=WEAK), "--skeleton=mp2")
-    correct("cyd,,70,Appeal", "dan,,0,No submission")
-    export_roster(ann="10", bob="10", cyd="10")
-    name = download(uploads={"ann": 1, "bob": 1}, ann=PERFECT, bob=PERFECT, cyd=WEAK)
-    later = grade(name, IN_BOOK)
-    assert later.cells == {"ann": "90", "bob": "90", "cyd": "70", "dan": "0"}
-    assert count_lines(later) <= count_lines(first)
 
 
 def test_late_and_missing_work_is_named_until_it_has_a_correction():

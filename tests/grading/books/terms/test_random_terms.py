@@ -28,6 +28,8 @@ from ringscope.server.web.factory import Config
 
 TERMS = int(os.environ.get("RINGSCOPE_TERMS", "4"))
 GRADINGS = 8
+#: Each upload of programs starts a process, so only a short term of them is in the slow lane.
+FEW_GRADINGS = 3
 BOOK = "submissions-grades"
 #: With this driver, nobody earns the points of `update`.
 BROKEN_DRIVER = course.DRIVER.replace("if grep", "if [ $test != update ] && grep")
@@ -322,11 +324,11 @@ class Term:
     def happens(self, probability):
         return self.chance.random() < probability
 
-    def run(self):
+    def run(self, gradings):
         self.submit("ann")
         self.submit("bob")
         self.grade(list(self.uploads.values()), [], is_skeleton_new=True, table=None)
-        for _ in range(GRADINGS):
+        for _ in range(gradings):
             self.decide()
             if len(self.model.hand_ins) > 1 and self.happens(0.25):
                 number = self.chance.choice(list(self.model.hand_ins))
@@ -415,12 +417,23 @@ class Term:
             assert book.read() == expected, (book, self.model.hand_ins)
 
 
+def has_programs(seed):
+    return seed % 4 < 2
+
+
+def list_terms():
+    yield pytest.param(0, FEW_GRADINGS)
+    for seed in range(TERMS):
+        yield pytest.param(seed, GRADINGS, marks=pytest.mark.release if has_programs(seed) else ())
+
+
 @NEEDS_MAKE
 @pytest.mark.slow
-@pytest.mark.parametrize("seed", range(TERMS))
-def test_each_grade_is_that_of_the_model_and_only_its_doubts_need_a_decision(seed, tmp_path):
+@pytest.mark.parametrize(("seed", "gradings"), [*list_terms()])
+def test_each_grade_and_each_doubt_is_that_of_the_model(seed, gradings, tmp_path):
     course.set_up(tmp_path / "course")
     limits = ServerLimits(grades_programs=True, program_isolation=False)
     config = Config(instance=tmp_path / "server", limits=limits)
     with application(config) as client, chdir(tmp_path / "course"):
-        Term(Random(seed), client, has_dates=seed % 2 == 0, has_programs=seed % 4 < 2).run()
+        term = Term(Random(seed), client, has_dates=seed % 2 == 0, has_programs=has_programs(seed))
+        term.run(gradings)

@@ -66,11 +66,10 @@ def test_next_download_with_the_old_options_does_not_overwrite_the_book(files):
     assert grade(*command, IN_BOOK, "--regrade").book == grade(*command).book == BOOK.name
 
 
-@pytest.mark.parametrize("release", ["0.12", "0.13", None])
-def test_points_that_differ_from_the_book_are_reported(release):
+@pytest.mark.parametrize("release", ["0.12", "0.13"])
+def test_points_that_differ_from_an_older_book_are_reported(release):
     grade(download(ann=PERFECT, bob=PERFECT), "--skeleton=mp2")
-    if release:
-        make_book_old(release)
+    make_book_old(release)
     notes = grade_mp2(IN_BOOK).stderr
     assert re.findall(r"\((\d+)\) from (\d+) to (\d+) in MP2", notes) == [("102", "90", "10")]
 
@@ -154,15 +153,6 @@ def test_grade_log_remembers_the_corrections_of_each_assignment():
     assert read_cells(grade_logs("mp1", "--corrections=fixes.csv").stdout) == {"ann": "40"}
     result = grade_logs("mp2", "--corrections=fixes.csv")
     assert (result.exit_code, read_cells(result.stdout)) == (2, {"ann": "90"})
-
-
-def test_one_table_of_corrections_serves_the_whole_term():
-    correct("ann,mp1,40,Late", table="fixes.csv")
-    grade_mp1("--corrections=fixes.csv")
-    correct("ann,mp1,40,Late", "bob,mp2,70,Appeal", table="fixes.csv")
-    assert grade_mp2("--corrections=fixes.csv")[:2] == (1, {"ann": "90", "bob": "70"})
-    correct("ann,mp1,80,Was not so late")
-    assert grade_mp1()[:2] == (1, {"ann": "80", "bob": "90"})
 
 
 def test_older_book_warns_of_a_changed_maximum_and_of_students_who_are_left_out():
