@@ -84,24 +84,23 @@ def test_a_small_run_starts_at_once_and_a_large_one_after_compiling(server, new_
     assert "could not" not in new_server.log.read_text()
 
 
-def test_jobs_and_notebooks_are_told_at_once_that_they_must_wait(server, new_server, capsys):
+def test_jobs_and_notebooks_wait_for_the_compiler_and_ctrl_c_ends_it(server, new_server, capsys):
+    [compiler] = psutil.Process(new_server.process.pid).children()
     assert call(new_server, "/grade?wait=0.1", scenario="create").status_code == 202
     assert call(new_server, "/hunts", scenario="create").status_code == 202
     for host in server, new_server:
         _report_compilation(SimpleNamespace(client=Client(urlsplit(host.url).port)))
         assert ("compiling" in capsys.readouterr().err) == (host is new_server)
 
+    log = new_server.log.read_text()
+    assert new_server.stop(signal.SIGINT) == 0
+    assert (compiler.is_running(), new_server.log.read_text()) == (False, log)
 
+
+@pytest.mark.release
 def test_the_server_continues_uncompiled_if_the_compiler_dies(new_server):
     [compiler] = psutil.Process(new_server.process.pid).children()
     compiler.kill()
     wait_until(lambda: not is_compiling(new_server), "the server has noticed")
     assert call(new_server, start(new_server, "MAX_NNB: 21\n", 5)).json()["tick"] == 5
     assert "`ringscope compile`" in new_server.log.read_text()
-
-
-def test_ctrl_c_ends_the_compiler_too(new_server):
-    [compiler] = psutil.Process(new_server.process.pid).children()
-    log = new_server.log.read_text()
-    assert new_server.stop(signal.SIGINT) == 0
-    assert (compiler.is_running(), new_server.log.read_text()) == (False, log)

@@ -134,8 +134,22 @@ only_programs = pytest.mark.parametrize(
     "staff", [pytest.param("grade-program", marks=NEEDS_MAKE)], indirect=True
 )
 
+#: For rare cases in which the two routes differ.
+programs_at_release = pytest.mark.parametrize(
+    "staff",
+    ["grade-log", pytest.param("grade-program", marks=[NEEDS_MAKE, pytest.mark.release])],
+    indirect=True,
+)
 
-@pytest.mark.parametrize("form", ["two files", "dropped together", "one folder", "later"])
+
+@pytest.mark.parametrize(
+    ("staff", "form"),
+    [
+        *(("grade-log", form) for form in ("two files", "dropped together", "one folder", "later")),
+        pytest.param("grade-program", "one folder", marks=NEEDS_MAKE),
+    ],
+    indirect=["staff"],
+)
 def test_mailed_work_counts_after_the_next_download(staff, form):
     first = download(ashann=staff.weak, baybob=staff.weak)
     mailed = in_folder("101", staff.good) | in_folder("103", staff.good)
@@ -154,6 +168,7 @@ def test_mailed_work_counts_after_the_next_download(staff, form):
     assert len(staff.client.get("/api/classes").json["classes"]) == 1
 
 
+@only_logs
 def test_older_download_does_not_replace_newer_work(staff):
     staff.upload_class()
     staff.upload({"new.zip": download(2, ashann=staff.weak, baybob=staff.good)})
@@ -161,6 +176,7 @@ def test_older_download_does_not_replace_newer_work(staff):
     assert staff.points() == ["43", "50"]
 
 
+@only_logs
 def test_class_without_a_roster_knows_its_students_with_and_without_other_files(staff):
     files = in_folder("ann", staff.weak) | in_folder("bob", staff.weak)
     staff.upload({"class.zip": files, "late.zip": in_folder("cy", staff.good)})
@@ -181,6 +197,7 @@ def test_links_stay_and_show_the_new_grades_and_logs(staff):
         assert {answer.status_code for answer in answers} == {status}
 
 
+@only_logs
 def test_corrections_stay_and_only_new_work_needs_a_decision(staff):
     rows = [LATE, LATE | {"student": "102"}, LATE | {"student": "103", "points": 0}]
     change(staff.client, staff.upload_class(), "choices", corrections=rows)
@@ -260,6 +277,7 @@ def test_options_stay_until_an_upload_names_others(staff):
         assert (settings["attempt"], settings["edition"]) == (attempt, "2014")
 
 
+@programs_at_release
 def test_class_without_its_files_needs_all_of_them_once(staff):
     mailed = {"mailed.zip": in_folder("102", staff.good)}
     staff.upload_class()
@@ -286,6 +304,7 @@ def test_upload_for_no_class_or_for_another_assignment_changes_nothing(staff):
     assert (staff.post(files).status_code, staff.read()) == (422, before)
 
 
+@programs_at_release
 def test_proposal_offers_the_classes_of_the_same_students(staff):
     def propose(files):
         form = {"file": (io.BytesIO(zipped(files)), "new.zip")}
@@ -364,6 +383,7 @@ def test_student_who_has_left_keeps_the_link(staff):
     assert grade["official"]["total"] == 43
 
 
+@only_logs
 def test_corrections_of_students_who_have_left_are_no_problem(staff):
     rows = [LATE | {"student": "Ash, Ann (101)"}, LATE | {"student": "103", "points": "excused"}]
     ann, *_ = change(staff.client, staff.upload_class(), "choices", corrections=rows)["sets"]
@@ -402,6 +422,7 @@ def test_correction_that_release_0_15_had_offered_is_named_until_staff_enter_it(
     assert "101: 20 (Late)" not in str(grading["remarks"])
 
 
+@only_logs
 @pytest.mark.parametrize("is_old", [False, True])
 @pytest.mark.parametrize("roster", [ROSTER, b"name,id\nashann,a1\nbaybob,b2\nCox Cy,c3\n"])
 def test_link_of_a_student_without_work_shows_the_first_submission(staff, roster, is_old):
@@ -431,6 +452,7 @@ def test_link_of_a_student_without_work_outlives_the_name_and_the_correction(sta
     assert read_totals(staff, page) == [50]
 
 
+@only_logs
 def test_links_of_a_group_outlive_its_work_and_its_members(staff):
     roster = b"name,id,group\nAnn,1,red\nBob,2,red\nCy,3,blue\n"
     files = in_folder("red", staff.weak) | in_folder("blue", staff.good)
@@ -447,6 +469,7 @@ def test_links_of_a_group_outlive_its_work_and_its_members(staff):
     assert all(len(read_totals(staff, page)) == 1 for page in pages)
 
 
+@only_logs
 def test_doubt_is_in_the_header_of_a_report_until_a_later_correction_replaces_its_row(staff):
     def list_notes():
         answer = staff.client.get(f"/api/{staff.route}/{staff.id}/canvas.csv")

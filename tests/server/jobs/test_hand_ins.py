@@ -18,6 +18,7 @@ from tests.server.jobs.test_continued_classes import (
     list_logs,
     only_logs,
     only_programs,
+    programs_at_release,
     read_totals,
 )
 from tests.server.jobs.test_continued_classes import staff as staff
@@ -85,6 +86,7 @@ def test_warning_about_changed_points_stays_if_the_upload_is_repeated(staff):
     assert repeated["warnings"] == warnings
 
 
+@only_logs
 def test_groups_stay_when_the_exported_grades_become_the_roster(staff):
     groups = b"name,canvas_user_id,group_name\nAnn Ash,101,Red\nBob Bay,102,Red\n"
     staff.upload({"a.zip": {"red_101_70101_work.zip": zipped(staff.weak)}}, roster=groups)
@@ -92,6 +94,7 @@ def test_groups_stay_when_the_exported_grades_become_the_roster(staff):
     assert (staff.points(), staff.read()["problems"]) == (["50", "50"], [])
 
 
+@only_logs
 def test_removed_partner_is_in_doubt_even_after_the_old_export_is_uploaded_again(staff):
     def export(*names):
         people = "".join(f"  - :name: {name}\n    :sid: {name}1\n" for name in names)
@@ -161,6 +164,7 @@ def test_correction_stays_with_its_work_through_a_withdrawal(staff):
     assert staff.points() == ["20"]
 
 
+@only_logs
 def test_only_hand_in_cannot_be_withdrawn(staff):
     before = staff.upload_class()
     answer = staff.client.post(f"/api/grade-log/{staff.id}/withdraw", json={"hand_in": 1})
@@ -187,6 +191,7 @@ def test_withdrawal_needs_a_class_and_one_of_its_hand_ins(staff):
     assert staff.withdraw(2)["sets"] == staff.withdraw(2)["sets"]
 
 
+@programs_at_release
 def test_restarted_server_without_space_can_withdraw(staff, tmp_path):
     staff.upload_class()
     staff.upload({"new.zip": download(2, baybob=staff.good)})
@@ -197,6 +202,7 @@ def test_restarted_server_without_space_can_withdraw(staff, tmp_path):
         assert staff.points() == ["43", "43"]
 
 
+@pytest.mark.release
 @only_programs
 def test_server_that_runs_no_programs_explains_why_it_cannot_withdraw(staff, tmp_path):
     staff.upload_class()

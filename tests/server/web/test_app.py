@@ -15,6 +15,7 @@ import requests
 from tests.server.conftest import PATIENCE, Server, serving
 
 from ringscope.server.storage.storage import Storage
+from ringscope.server.web.app import _check_protection
 from ringscope.server.web.auth import IS_CONNECTED, Environ, StartResponse
 from ringscope.server.web.eventlet_server import with_connection_info
 
@@ -46,6 +47,7 @@ def test_port_in_use_gives_a_one_sentence_error(tmp_path: Path) -> None:
         f"ringscope: port {port} is already in use; stop the program that uses it, or add --port "
         f"{port + 1}\n"
     )
+    assert os.listdir(tmp_path) == [], "nothing was made"
 
 
 @pytest.mark.slow
@@ -58,6 +60,7 @@ def test_folder_in_use_gives_a_one_sentence_error(server: Server) -> None:
     )
 
 
+@pytest.mark.release
 @pytest.mark.slow
 def test_unusable_folder_gives_a_one_sentence_error(tmp_path: Path) -> None:
     (tmp_path / "file").write_text("")
@@ -71,19 +74,25 @@ def test_unusable_folder_gives_a_one_sentence_error(tmp_path: Path) -> None:
     )
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("host", ["0.0.0.0", "::", "192.0.2.1"])
-def test_a_server_that_other_machines_can_reach_needs_a_token(tmp_path: Path, host: str) -> None:
-    ended = serve(tmp_path, host, "0")
-    assert ended.returncode == 2
-    assert "needs a token to protect it from changes" in ended.stderr
-    assert "Traceback" not in ended.stderr
+@pytest.mark.parametrize(
+    ("host", "token", "reason"),
+    [
+        *((host, None, "needs a token") for host in ("0.0.0.0", "::", "192.0.2.1")),
+        *(("127.0.0.1", token, "plain ASCII") for token in ("gehe\u00efm", " secret", "a\nb")),
+    ],
+)
+def test_open_address_needs_a_token_that_a_header_can_carry(
+    host: str, token: str | None, reason: str, capsys: pytest.CaptureFixture[str]
+) -> None:
+    with pytest.raises(SystemExit) as ended:
+        _check_protection(host, token, None)
+    assert ended.value.code == 2
+    assert reason in capsys.readouterr().err
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("token", ["gehe\u00efm", " secret", "a\nb"])
-def test_a_token_that_no_header_can_carry_is_rejected(tmp_path: Path, token: str) -> None:
-    ended = serve(tmp_path, "127.0.0.1", "0", token)
+def test_server_checks_its_protection_before_it_makes_anything(tmp_path: Path) -> None:
+    ended = serve(tmp_path, "127.0.0.1", "0", " secret")
     assert ended.returncode == 2
     assert ended.stderr.startswith("ringscope: the token must be plain ASCII")
     assert os.listdir(tmp_path) == [], "nothing was made"
@@ -91,9 +100,11 @@ def test_a_token_that_no_header_can_carry_is_rejected(tmp_path: Path, token: str
 
 @pytest.mark.slow
 @pytest.mark.posix("a signal to another process")
-def test_server_stops_cleanly_on_sigterm(tmp_path: Path) -> None:
-    with serving(tmp_path / "instance") as server:
-        assert requests.get(f"{server.url}/api/health", timeout=PATIENCE).json()["status"] == "ok"
+def test_server_plays_its_demo_and_stops_cleanly_on_sigterm(tmp_path: Path) -> None:
+    with serving(tmp_path / "instance", "--demo", "read") as server:
+        [run] = requests.get(f"{server.url}/api/runs", timeout=PATIENCE).json()
+        assert (run["name"], run["state"] == "paused") == ("read", False)
+        assert f"/runs/{run['id']}" in server.greeting
         assert server.stop(signal.SIGTERM) == 0
     assert (tmp_path / "instance.stderr").read_text() == ""
 
@@ -117,6 +128,7 @@ def test_server_stops_cleanly_while_a_run_advances(tmp_path: Path) -> None:
     assert stored.state == ("paused" if stored.tick < 10000 else "finished")
 
 
+@pytest.mark.release
 @pytest.mark.slow
 def test_a_demo_starts_with_the_server_and_resumes_after_a_restart(tmp_path: Path) -> None:
     def plays(server: Server) -> str:
@@ -166,13 +178,6 @@ def test_the_page_of_another_site_cannot_change_anything(server: Server) -> None
         ).status_code
         == 201
     )
-
-
-@pytest.mark.slow
-def test_second_server_cannot_use_the_same_port(server: Server, tmp_path: Path) -> None:
-    port = server.url.rsplit(":", 1)[1]
-    assert serve(tmp_path, "127.0.0.1", port).returncode == 2
-    assert os.listdir(tmp_path) == [], "nothing was made"
 
 
 def test_an_application_can_check_whether_a_client_is_connected() -> None:

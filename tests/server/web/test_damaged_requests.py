@@ -15,9 +15,11 @@ import pytest
 from tests.server.web.test_every_route import (
     CONF,
     DOCUMENT,
+    ROUTES,
     ValidRequest,
-    for_every_route,
+    has_further_format,
     made,  # noqa: F401  a fixture
+    route_case,
     shape_of,
     valid_requests,
 )
@@ -199,7 +201,10 @@ def send(client: Any, method: str, path: str, case: Case) -> Any:
     )
 
 
-@for_every_route
+@pytest.mark.parametrize(
+    ("method", "path"),
+    [route_case(method, path) for method, path in ROUTES if not has_further_format(path)],
+)
 def test_damaged_request_is_refused(made: Any, method: str, path: str) -> None:
     operation, wrong = DOCUMENT["paths"][path][method.lower()], []
     is_report = path.startswith(("/api/grade-log/", "/api/grade-program/"))

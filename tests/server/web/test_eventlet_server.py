@@ -56,7 +56,7 @@ def test_server_survives_too_many_open_files_and_streams_short_lines_at_once(
     assert "could not be accepted: Too many open files" in done.stderr
 
 
-@pytest.mark.parametrize("error", ["EBADF", "EINVAL"])
+@pytest.mark.parametrize("error", ["EBADF", pytest.param("EINVAL", marks=pytest.mark.release)])
 def test_process_exits_when_the_server_stops_accepting_connections(
     tmp_path: Path, error: str
 ) -> None:

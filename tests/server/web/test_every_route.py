@@ -263,16 +263,20 @@ def valid_requests(made, method, path, is_refused=False):
         yield ValidRequest(within, query, media, body)
 
 
-for_every_route = pytest.mark.parametrize(
-    ("method", "path"),
-    [
-        pytest.param(*route, marks=NEEDS_MAKE if "grade-program" in route[1] else ())
-        for route in ROUTES
-    ],
-)
+def has_further_format(path):
+    """Return whether a route differs only in its report's format from the route for JUnit."""
+    return path.startswith("/api/grade") and path.endswith(("/jenkins.xml", ".html", ".csv"))
 
 
-@for_every_route
+def route_case(method, path):
+    marks = [NEEDS_MAKE] if "grade-program" in path else []
+    # Each of these starts a process, and the GET routes have the same formats.
+    if method == "POST" and "grade-program" in path and has_further_format(path):
+        marks.append(pytest.mark.release)
+    return pytest.param(method, path, marks=marks)
+
+
+@pytest.mark.parametrize(("method", "path"), [route_case(*route) for route in ROUTES])
 def test_a_valid_request_succeeds_as_documented(made, schema, method, path):
     for request in valid_requests(made, method, path):
         answer = made.client.open(

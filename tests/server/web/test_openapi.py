@@ -5,19 +5,21 @@ import os
 import subprocess
 import sys
 from collections.abc import Iterator
+from io import BytesIO
 from pathlib import Path
 from typing import get_args
 
 import pytest
 import requests
 import schemathesis
+from flask.testing import FlaskClient
 from hypothesis import HealthCheck, Phase, assume, given, settings
 from hypothesis import strategies as st
 from schemathesis import Case, GenerationMode
 from schemathesis.config import SchemathesisConfig
 from schemathesis.openapi import from_wsgi
 from tests.server.conftest import PATIENCE, SMALL, Server, application
-from tests.server.web.test_every_route import ROUTES
+from tests.server.web.test_every_route import DOCUMENT, ROUTES
 
 from ringscope.events import FOR_OBSERVERS, AnyEvent
 from ringscope.server.limits import ServerLimits
@@ -40,6 +42,7 @@ PLAIN = {"Accept-Encoding": "identity"}
 CREATE = "MAX_NNB: 10\nCRUD_TEST: CREATE\nTICKS: 120\n"
 
 
+@pytest.mark.release
 @pytest.mark.slow
 def test_client_generated_from_the_openapi_document_grades_a_file(
     server: Server, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
@@ -76,8 +79,18 @@ def document(tmp_path_factory: pytest.TempPathFactory) -> Iterator[schemathesis.
         yield from_wsgi("/openapi/openapi.json", client.application, config=config)
 
 
+def list_routes_with_distinct_arguments() -> list[tuple[str, str]]:
+    """Return the first of all routes for which the same requests would be generated."""
+    routes: dict[str, tuple[str, str]] = {}
+    for method, path in ROUTES:
+        operation = DOCUMENT["paths"][path][method.lower()]
+        arguments = method, operation["parameters"], operation.get("requestBody")
+        routes.setdefault(repr(arguments), (method, path))
+    return list(routes.values())
+
+
 @pytest.mark.slow
-@pytest.mark.parametrize(("method", "path"), ROUTES)
+@pytest.mark.parametrize(("method", "path"), list_routes_with_distinct_arguments())
 def test_generated_requests_are_answered_as_the_document_says(
     document: schemathesis.BaseSchema, method: str, path: str
 ) -> None:
@@ -139,10 +152,10 @@ def test_an_object_in_the_query_is_described_as_json() -> None:
 
 
 @pytest.mark.slow
-def test_a_form_with_a_file_may_repeat_a_list_but_no_other_field(server: Server) -> None:
+def test_a_form_with_a_file_may_repeat_a_list_but_no_other_field(client: FlaskClient) -> None:
     def grade(**fields: list[str]) -> dict:
-        files, url = {"file": ("mine.conf", CREATE)}, f"{server.url}/api/grade?wait={PATIENCE}"
-        return requests.post(url, fields, files=files, timeout=PATIENCE).json()
+        file = BytesIO(CREATE.encode()), "mine.conf"
+        return client.post("/api/grade?wait=0", data={"file": file, **fields}).json
 
     assert grade(scenarios=["create", "delete"])["scenarios"] == ["create", "delete", "mine"]
     assert grade(seed=["1", "2"])["detail"] == "The parameter `seed` is given 2 times."

@@ -34,6 +34,13 @@ def conf(node, seed=1):
     return f"MAX_NNB: 3\nTICKS: 160\nSEED: {seed}\nNODE: {node}\n"
 
 
+class MadeWithOneRun(Made):
+    """Starts no new run for each request, because `requests_about` replaces its id anyway."""
+
+    def new_run(self):
+        return self.run
+
+
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     folder = tmp_path_factory.mktemp("visitors")
@@ -45,7 +52,7 @@ def site(tmp_path_factory):
     with application(config) as visitor:
         staff = visitor.application.test_client()
         staff.environ_base["HTTP_AUTHORIZATION"] = STAFF["Authorization"]
-        made = Made(staff)
+        made = MadeWithOneRun(staff)
         runs = {
             node: made.post("/runs", text=conf(node, STAFF_SEED), tick=150, paused=True)["id"]
             for node in ("gossip", "mine")
