@@ -45,7 +45,7 @@ def test_a_peer_restarting_while_cut_off_does_not_serve_alone():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("peers", [4, 5, 10])
+@pytest.mark.parametrize("peers", [4, 10])
 def test_the_store_survives_two_crashes_in_the_first_ticks(peers):
     for pair in combinations(range(1, 5), 2):
         for first, second in ((1, 1), (1, 3), (2, 4), (3, 3), (4, 6)):

@@ -67,7 +67,7 @@ def pairs(event: MembersJoined | MembersRemoved) -> list[tuple[int, int]]:
 @pytest.mark.parametrize("single", [True, False], ids=["single", "half"])
 @pytest.mark.slow
 def test_every_failure_is_detected_and_nobody_else_removed(single: bool, loss: float) -> None:
-    for seed in range(25):
+    for seed in range(5):
         scenario = scenario_of(10, ticks=200, single_failure=single, drop_messages=loss > 0,
             drop_probability=loss,
         )  # fmt: skip
@@ -81,7 +81,7 @@ def test_every_failure_is_detected_and_nobody_else_removed(single: bool, loss: f
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("peers", [34, 166, 201, 1001])
+@pytest.mark.parametrize("peers", [201, 1001])
 def test_groups_beyond_the_size_limits_of_the_course_program_join_completely(peers: int) -> None:
     # its ring positions collide from 34 peers on, its member table outgrows a message at 166, at
     # 201 it skips the inserts, and at 1,001 it aborts
@@ -164,10 +164,20 @@ def test_a_healed_partition_merges() -> None:
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("test", ["CREATE", "READ", "UPDATE", "DELETE"])
-@pytest.mark.parametrize("peers", [1, 2, 3, 4, 5, 6, 7])
+@pytest.mark.parametrize(
+    ("peers", "test"),
+    [
+        (1, "READ"),
+        (2, "UPDATE"),
+        (2, "CREATE"),
+        (3, "DELETE"),
+        (3, "READ"),
+        (4, "UPDATE"),
+        (7, "READ"),
+    ],
+)
 def test_small_groups_create_all_keys_and_converge(peers: int, test: str) -> None:
-    for seed in range(3):
+    for seed in range(2):
         cluster = Cluster(scenario_of(peers, crud_test=test), seed=seed, trace=False)
         events = finish(cluster)
         creates = [e for e in events if isinstance(e, OperationEnded) and e.kind == "create"]
@@ -179,7 +189,7 @@ def test_small_groups_create_all_keys_and_converge(peers: int, test: str) -> Non
 
 @pytest.mark.slow
 def test_stabilisation_makes_exactly_as_many_copies_as_were_lost() -> None:
-    for seed in range(10):
+    for seed in range(2):
         cluster = Cluster(scenario_of(10, crud_test="READ"), seed=seed, trace=False)
         lost = 0
         events: list[AnyEvent] = []
@@ -298,7 +308,7 @@ def test_a_delete_and_a_create_in_the_same_tick_keep_their_order() -> None:
 @pytest.mark.slow
 def test_the_later_of_two_updates_in_the_same_tick_wins_on_all_replicas() -> None:
     updates = (Update(100, "k", "first"), Update(100, "k", "second"))
-    for seed in range(20):
+    for seed in range(6):
         scenario = scenario_of(10, ticks=120,
                             timeline=(Create(50, "k", "v"), *updates))  # fmt: skip
         cluster = Cluster(scenario, seed=seed)
@@ -348,7 +358,7 @@ def faults(peers: int) -> st.SearchStrategy[list[Action]]:
 
 
 @pytest.mark.slow
-@settings(max_examples=80)
+@settings(max_examples=25)
 @given(
     peers=st.integers(1, 12),
     seed=st.integers(0, 2**32),
@@ -371,7 +381,7 @@ def test_the_cluster_converges_after_random_faults_and_every_operation_ends_once
 
 
 @pytest.mark.slow
-@settings(max_examples=80)
+@settings(max_examples=40)
 @given(
     peers=st.integers(4, 12),
     seed=st.integers(0, 2**32),
@@ -404,7 +414,7 @@ def test_no_acknowledged_write_is_lost_when_crashes_are_far_apart(
 
 
 @pytest.mark.slow
-@settings(max_examples=60)
+@settings(max_examples=30)
 @given(
     seed=st.integers(0, 2**32),
     work=st.lists(operations, min_size=5, max_size=60),

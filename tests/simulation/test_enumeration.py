@@ -10,9 +10,9 @@ from models.enumeration import LONG, PAUSES, broken, main, stories, with_all_nam
     "words",
     [
         "--moves 1",
-        "--moves 2 --every 7",
-        f"--moves 3 --pauses 1 {LONG} --every 59",
+        "--moves 2 --every 47",
         pytest.param("--moves 2", marks=pytest.mark.release),
+        pytest.param(f"--moves 3 --pauses 1 {LONG} --every 59", marks=pytest.mark.release),
     ],
 )
 def test_the_newest_rules_keep_their_guarantees_in_enumerated_fault_sequences(words):

@@ -143,32 +143,21 @@ def test_a_fault_changes_the_run_deterministically_and_only_from_its_tick(
     assert same != other == run(*lines)
 
 
-@lasting
-@pytest.mark.slow
-def test_a_lasting_fault_is_listed_as_active_until_its_end(fault: FaultForm) -> None:
-    line = line_of(fault, until=END)
-    in_force = [[c.line for c in cluster.snapshot().faults] for _, cluster in steps(line)]
-    assert in_force == [[line] if tick in WINDOW else [] for tick in range(120)]
-
-
 @pytest.mark.slow
 @lasting
-def test_heal_ends_each_lasting_fault(fault: FaultForm) -> None:
-    begun, ended = _begun_and_ended(run(line_of(fault), f"AT {END} HEAL"))
-    assert (len(begun), len(ended)) == (1, 1)
-    assert (begun[0].tick, ended[0].tick) == (BEGIN, END)
-
-
-@pytest.mark.slow
-@lasting
-def test_a_lasting_fault_emits_fault_began_and_fault_ended(fault: FaultForm) -> None:
-    begun, ended = _begun_and_ended(run(line_of(fault, until=END)))
-    assert [event.tick for event in begun] == [BEGIN]
-    assert [event.tick for event in ended] == [END]
-
-
-def _begun_and_ended(events: list[AnyEvent]) -> tuple[list[FaultBegan], list[FaultEnded]]:
-    return of(FaultBegan, events), of(FaultEnded, events)
+@pytest.mark.parametrize("is_healed", [False, True])
+def test_a_lasting_fault_is_active_until_its_end_or_a_heal(
+    fault: FaultForm, is_healed: bool
+) -> None:
+    lines = [line_of(fault), f"AT {END} HEAL"] if is_healed else [line_of(fault, until=END)]
+    events, active = [], []
+    for stepped, cluster in steps(*lines, ticks=END + 5):
+        events += stepped
+        if cluster.tick >= BEGIN:
+            active.append([shown.line for shown in cluster.snapshot().faults])
+    assert active == [[], *[lines[:1]] * len(WINDOW), *[[]] * 5]
+    assert [event.tick for event in of(FaultBegan, events)] == [BEGIN]
+    assert [event.tick for event in of(FaultEnded, events)] == [END]
 
 
 # --- messages that never arrive ------------------------------------------------------------------

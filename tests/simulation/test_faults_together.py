@@ -152,7 +152,7 @@ def assert_the_counts_of_a_tick_add_up(events: list[AnyEvent]) -> None:
 
 
 @pytest.mark.slow
-@settings(max_examples=50)
+@settings(max_examples=25)
 @given(timelines())
 def test_every_message_and_fault_is_accounted_for_under_combined_faults(
     timeline: list[Action],

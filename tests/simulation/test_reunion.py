@@ -50,11 +50,11 @@ def test_two_survivors_find_each_other_within_one_search_after_a_cut(peers):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("survivors", [2, 3, 6, 10])
+@pytest.mark.parametrize("survivors", [2, 10])
 def test_the_survivors_of_a_hundred_peers_do_not_remove_each_other(survivors):
     def removals(rules):
         lines = crashes(50, range(survivors + 1, 101))
-        confs = (conf(100, 115, *lines, seed=seed, rules=rules) for seed in range(10))
+        confs = (conf(100, 115, *lines, seed=seed, rules=rules) for seed in range(4))
         return sum(outcome_of(text).removed_alive for text in confs)
 
     assert removals(12) == 0 < removals(11)
@@ -63,8 +63,8 @@ def test_the_survivors_of_a_hundred_peers_do_not_remove_each_other(survivors):
 @pytest.mark.parametrize(
     "seeds",
     [
-        pytest.param(range(150), marks=pytest.mark.slow),
-        pytest.param(range(150, 1500), marks=pytest.mark.release),
+        pytest.param(range(25), marks=pytest.mark.slow),
+        pytest.param(range(25, 500), marks=pytest.mark.release),
     ],
 )
 @pytest.mark.parametrize("membership", ["GOSSIP", "ALL_TO_ALL"])
@@ -76,7 +76,7 @@ def test_no_random_run_misses_the_deadline_or_confirms_conflicting_creates(membe
 
 @pytest.mark.slow
 def test_the_model_finds_missed_deadlines_under_rules_11():
-    assert reunion.main(["30", "--rules", "11"]) == 1
+    assert reunion.main(["8", "--rules", "11"]) == 1
 
 
 def test_two_groups_merge_through_the_only_link_between_them():

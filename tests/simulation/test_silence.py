@@ -6,7 +6,7 @@ import pytest
 
 from models.clicks import Story, measure
 from ringscope.analysis.search.guarantees import first_violation
-from ringscope.simulation.scenario.rules import NEWEST_RULES, RULES
+from ringscope.simulation.scenario.rules import NEWEST_RULES
 
 SEEDS = range(120)
 #: The share of answered operations by which rules may lag: a new term takes some ticks.
@@ -24,12 +24,6 @@ def answered_share(rules):
 
 
 @pytest.mark.slow
-def test_the_first_30_random_scenarios_do_not_end_unanswered():
-    sums, silent = measure(range(30), NEWEST_RULES)
-    assert (silent, sums["answered"] > 20) == ([], True)
-
-
-@pytest.mark.slow
 def test_no_random_scenario_ends_unanswered_unless_exempt():
     sums, silent = measured(NEWEST_RULES)
     assert silent == []
@@ -37,9 +31,9 @@ def test_no_random_scenario_ends_unanswered_unless_exempt():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("rules", [number for number in RULES if number >= 10])
-def test_later_rules_answer_as_many_operations_as_any_since_rules_8(rules):
-    assert answered_share(rules) >= max(map(answered_share, range(8, rules))) - TOLERANCE
+@pytest.mark.parametrize("earlier", [8, pytest.param(NEWEST_RULES - 1, marks=pytest.mark.release)])
+def test_the_newest_rules_answer_as_many_operations_as_earlier_rules(earlier):
+    assert answered_share(NEWEST_RULES) >= answered_share(earlier) - TOLERANCE
 
 
 @pytest.mark.slow

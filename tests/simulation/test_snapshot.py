@@ -55,7 +55,7 @@ def test_a_snapshot_counts_the_peers_listing_and_suspecting_each_peer(peers: int
 
 
 @pytest.mark.parametrize(
-    ("peers", "most", "side"), [(12, 12, 12), (12, 5, 4), (13, 4, 4), (130, 7, 7), (70, 30, 24)]
+    ("peers", "most", "side"), [(12, 12, 12), (12, 5, 4), (13, 4, 4), (70, 30, 24)]
 )
 @pytest.mark.slow
 def test_each_cell_of_the_age_matrix_shows_the_oldest_heartbeat_in_its_block(

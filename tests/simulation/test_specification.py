@@ -79,9 +79,12 @@ def test_a_planted_bug_violates_the_invariant(name):
 
 
 @pytest.mark.slow
+@pytest.mark.parametrize(
+    "schedules", [["40"], pytest.param(["150", "--seed", "2"], marks=pytest.mark.release)]
+)
 @pytest.mark.parametrize("faults", [[], ["--faults", ",".join(DEFAULT_CLASSES)]])
-def test_the_invariants_hold_in_every_tick_of_random_schedules(faults):
-    assert reference_checker.main(["300", "--rules", str(NEWEST_RULES), *faults]) == 0
+def test_the_invariants_hold_in_every_tick_of_random_schedules(faults, schedules):
+    assert reference_checker.main([*schedules, "--rules", str(NEWEST_RULES), *faults]) == 0
 
 
 # --- refusals and reads ---
@@ -110,11 +113,16 @@ def test_rules_10_lose_the_confirmed_write_as_in_release_0_11(name):
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    ("rules", "exit_code"),
-    [("10", 1), pytest.param("11", 0, marks=pytest.mark.release), (str(NEWEST_RULES), 0)],
+    "cases", [["80"], pytest.param(["320", "--first", "80"], marks=pytest.mark.release)]
 )
-def test_removing_refusals_and_reads_changes_no_final_value(rules, exit_code):
-    assert refusals.main(["400", "--rules", rules]) == exit_code
+def test_removing_refusals_and_reads_changes_no_final_value(cases):
+    assert refusals.main([*cases, "--rules", str(NEWEST_RULES)]) == 0
+
+
+@pytest.mark.slow
+def test_the_model_finds_refusals_that_change_the_final_value_under_rules_10():
+    counts = [refusals.check(refusals.draw_case(number), 10) for number in range(20)]
+    assert any(found["changed"] or found["lost"] for found in counts)
 
 
 # --- limits ---

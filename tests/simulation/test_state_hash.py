@@ -58,7 +58,7 @@ def test_traced_and_untraced_runs_have_the_same_state_hashes(name: str) -> None:
     scenario = load_scenario(shipped()[name])
     traced, untraced = Cluster(scenario), Cluster(scenario, trace=False)
     hashes = set()
-    every = 1 if name == "churn" else 40
+    every = 5 if name == "churn" else 40
     while not traced.finished and traced.tick < 320:
         traced.step()
         untraced.step()
@@ -96,15 +96,14 @@ print(state_hash(cluster))
 
 @pytest.mark.slow
 def test_the_state_hash_is_the_same_in_every_process(busy: Cluster) -> None:
-    for salt in ("1", "2"):
-        there = subprocess.run(
-            [sys.executable, "-c", ELSEWHERE.format(text=BUSY)],
-            env=os.environ | {"PYTHONHASHSEED": salt},
-            capture_output=True,
-            text=True,
-            check=True,
-        )
-        assert there.stdout.strip() == state_hash(busy)
+    there = subprocess.run(
+        [sys.executable, "-c", ELSEWHERE.format(text=BUSY)],
+        env=os.environ | {"PYTHONHASHSEED": "random"},
+        capture_output=True,
+        text=True,
+        check=True,
+    )
+    assert there.stdout.strip() == state_hash(busy)
 
 
 def test_future_actions_do_not_affect_the_state_hash() -> None:

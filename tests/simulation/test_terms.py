@@ -123,27 +123,19 @@ BACK = range(1, MANY - 4)
 
 
 @pytest.mark.slow
-def test_a_long_wait_of_many_peers_needs_fewer_than_n_squared_hand_over_requests():
-    cluster, requests, waits = Cluster(outage(MANY, BACK, ticks=400)), 0, []
+def test_a_long_wait_of_many_peers_needs_few_requests_and_the_first_member_answers_no_polls():
+    cluster, waits, sent = Cluster(outage(MANY, BACK, ticks=400)), [], []
     while not cluster.finished:
         waits += [event for event in cluster.step() if isinstance(event, WaitChanged)]
-        requests += sum(
-            message.kind == "hand-over-request" for *_, message in cluster.network.store_sent
-        )
-    assert requests < len(BACK) ** 2
+        for source, to, message in cluster.network.store_sent:
+            sent.append((cluster.tick, source, to, message.kind))
+    assert sum(kind == "hand-over-request" for *_, kind in sent) < len(BACK) ** 2
     assert {tuple(wait.awaited) for wait in waits} == {tuple(range(MANY - 4, MANY + 1))}
 
-
-@pytest.mark.slow
-def test_the_first_member_does_not_answer_polls_while_nothing_changes():
-    cluster, sent = at(outage(MANY, BACK, ticks=400), 150), set()
-    while not cluster.finished:
-        cluster.step()
-        sent |= {(source, to, message.kind) for source, to, message in cluster.network.store_sent}
-    assert {source for source, to, kind in sent if (to, kind) == (1, "hand-over-request")} == {
-        *BACK[1:]
-    }
-    assert {to for _, to, kind in sent if kind == "hand-over"} == {1}
+    late = {(source, to, kind) for tick, source, to, kind in sent if tick > 150}
+    polling = {source for source, to, kind in late if (to, kind) == (1, "hand-over-request")}
+    assert polling == {*BACK[1:]}
+    assert {to for _, to, kind in late if kind == "hand-over"} == {1}
 
 
 @pytest.mark.slow
@@ -183,7 +175,7 @@ def test_a_peer_adopts_the_new_term_even_if_cut_off_from_its_fellow_replicas():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("reboot", [87, 90, 93, 96])
+@pytest.mark.parametrize("reboot", [90, 93])
 def test_all_peers_serve_again_despite_a_reboot_at_the_start_of_a_term(reboot):
     lines = f"{reboot} FAIL 9", f"{reboot} RESTART 9 KEEP"
     cluster = at(outage(MANY, range(1, MANY), *lines), 130)

@@ -37,6 +37,7 @@ def test_keys_are_distinct_sorted_and_safe_for_the_course_s_grader() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_million_test_keys_can_be_generated() -> None:
     assert len(pairs_of(scenario_of(10, crud_test="CREATE", keys=1_000_000), seed=3)) == 1_000_000
 
