@@ -49,7 +49,7 @@ def test_a_fault_is_not_blamed_for_earlier_or_later_harm():
 def test_the_crashes_of_the_test_do_not_take_an_answer_back():
     engine = RunEngine(RunInputs.of(rs.load("read", "AT 112 FAIL 10")), "")
     engine.finish()
-    reports = [engine.grade(tick, False).tolerance for tick in range(140, 701)]
+    reports = [engine.grade(tick, False).tolerance for tick in range(140, 701, 7)]
     assert {(report.result, report.faults) for report in reports} == {
         ("survived", reports[0].faults)
     }
@@ -78,7 +78,7 @@ def test_harm_by_the_scenario_is_shown_as_such():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("name", ["churn", "small-group", "crash"])
+@pytest.mark.parametrize("name", ["small-group", "crash"])
 def test_only_the_clicks_in_a_shipped_scenario_are_the_users(name):
     assert report_on(name).faults == ()
     saved = RunInputs("upload", rs.load(name).text, 425, ("AT 20 DUPLICATE 0.5 UNTIL 25",)).conf

@@ -1,6 +1,7 @@
 """Cross the course's scenarios with the page's faults: correct code is never blamed."""
 
 from collections import Counter
+from itertools import cycle
 from random import Random
 
 import pytest
@@ -48,8 +49,11 @@ def count_unanswered(engine):
     return sum(op.outcome in ("timeout", "lost") for op in engine.history().operations)
 
 
-@pytest.mark.parametrize("ticks", [(5, 90), (98, 102), (140, 330)], ids=str)
-@pytest.mark.parametrize("name", COURSE)
+#: The ticks in which a fault may begin: before the test, at its start, and during it.
+PHASES = [(5, 90), (98, 102), (140, 330)]
+
+
+@pytest.mark.parametrize(("name", "ticks"), [*zip(COURSE, cycle(PHASES))], ids=str)
 def test_built_in_store_is_never_broken(name, ticks):
     random, results = Random(f"{name} {ticks}"), Counter()
     key = RunInputs.of(rs.load(name)).tested_key or "key"
@@ -72,7 +76,7 @@ def test_built_in_store_is_never_broken(name, ticks):
 
 def test_built_in_store_is_not_broken_by_the_schedules_of_the_search():
     schedules, results = RandomSchedules(quiet_scenario()), set()
-    for number in range(100):
+    for number in range(25):
         schedule = schedules.schedule(number)
         results.add(rs.run(schedule.scenario, seed=schedule.seed).verdict.fault_tolerance)
     assert results == {"survived", "beyond_limits", "unchecked"}

@@ -141,8 +141,9 @@ def test_cpp_is_not_accused_in_a_ring_of_under_three(tmp_path, peers, faults):
 @pytest.mark.slow
 @needs_cpp
 @pytest.mark.usefixtures("compiler")
-@pytest.mark.parametrize("test", ["read", "delete"])
-@pytest.mark.parametrize("line", ["AT 120 PAUSE 9 UNTIL 125", "AT 120 CREATE tea green"])
+@pytest.mark.parametrize(
+    ("test", "line"), [("read", "AT 120 PAUSE 9 UNTIL 125"), ("delete", "AT 120 CREATE tea green")]
+)
 def test_an_unrelated_line_does_not_make_a_late_answer_of_the_test_count(tmp_path, test, line):
     folder = edited(tmp_path / "late", old="TIMEOUT = 10", new="TIMEOUT = 11")
     edited(folder, old="if (!pending.count(id))", new="if (!ok || !pending.count(id))")

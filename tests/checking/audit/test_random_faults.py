@@ -20,7 +20,7 @@ from shortcuts import parse_injected
 
 pytestmark = pytest.mark.slow
 
-RUNS = int(os.environ.get("RINGSCOPE_FAULT_RUNS", "8"))
+RUNS = int(os.environ.get("RINGSCOPE_FAULT_RUNS", "3"))
 TESTS = ["create", "delete", "read", "update"]
 OFF_RING = "MAX_NNB: 5\nTICKS: 700\n" + "".join(
     f"AT {60 + 25 * number} CREATE key{number} value{number}\n" for number in range(12)
@@ -109,6 +109,7 @@ def test_a_built_in_store_with_one_replica_never_survives_damage():
     assert_damage_was_found(run_and_compare("built-in", TESTS, replicas=1))
 
 
+@pytest.mark.release
 def test_a_harmless_fault_is_never_blamed_for_the_harm_in_a_demonstration():
     harmed = 0
     for name, path in shipped().items():

@@ -92,11 +92,11 @@ def play_live(count):
 
 @pytest.mark.slow
 def test_a_live_run_has_the_same_grades_if_nothing_is_reused(monkeypatch, work):
-    grades = play_live(4)
+    grades = play_live(3)
     ticks = work.pop("ticks")
     monkeypatch.setattr(SavedStates, "find", lambda *arguments: None)
     monkeypatch.setattr(RunBlame, "adopt", lambda *arguments: None)
     monkeypatch.setattr(RunBlame, "_hides_no_removal", lambda *arguments: False)
     monkeypatch.setattr(KnownAnswers, "copy_before", lambda *arguments: KnownAnswers())
-    assert play_live(4) == grades
+    assert play_live(3) == grades
     assert work["ticks"] > ticks

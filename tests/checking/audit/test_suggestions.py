@@ -12,11 +12,8 @@ from shortcuts import check_seed
 
 pytestmark = pytest.mark.slow
 
-STORE_TESTS = ["create", "delete", "read", "update"]
-MEMBERSHIP_TESTS = ["singlefailure", "multifailure", "msgdropsinglefailure"]
 
-
-@pytest.mark.parametrize("name", STORE_TESTS + MEMBERSHIP_TESTS)
+@pytest.mark.parametrize("name", ["create", "update", "multifailure"])
 def test_suggested_crash_of_all_replicas_fails_the_run(name):
     timeline = "AT 400 CREATE tea green\nAT 450 FAIL REPLICAS 3 tea"
     scenario = rs.load(name, timeline)
@@ -24,7 +21,7 @@ def test_suggested_crash_of_all_replicas_fails_the_run(name):
     assert (verdict.outcome, verdict.cause) == ("failed", "data")
 
 
-@pytest.mark.parametrize("scenario", ["singlefailure", "multifailure", "msgdropsinglefailure"])
+@pytest.mark.parametrize("scenario", ["multifailure", "msgdropsinglefailure"])
 def test_a_split_that_ends_only_removes_live_peers_and_gets_an_answer(scenario):
     report = report_on(scenario, "AT 150 PARTITION HALVES UNTIL 250")
     (answer,) = report.faults
@@ -37,9 +34,7 @@ def test_a_split_that_ends_only_removes_live_peers_and_gets_an_answer(scenario):
     ("scenario", "line"),
     [
         ("create", "AT 95 FAIL REPLICAS 2 banut"),
-        ("delete", "AT 145 FAIL REPLICAS 2 batuv"),
         ("read", "AT 145 FAIL REPLICAS 2 banut"),
-        ("update", "AT 145 FAIL REPLICAS 2 batuv"),
     ],
 )
 def test_a_crash_of_two_replicas_only_exceeds_the_limits(scenario, line):

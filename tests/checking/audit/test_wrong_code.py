@@ -23,6 +23,11 @@ def test_each_wrong_store_is_broken(name):
     with planted(*BUGS[name].changes):
         report = report_on(scenario)
     assert (report.result, report.guarantee) == ("broken", BUGS[name].seen_by)
+
+
+@pytest.mark.parametrize("name", BUGS)
+def test_the_correct_store_is_not_broken_by_the_scenario_that_exposes_a_wrong_one(name):
+    scenario = load_scenario(CAUGHT / f"{name}.conf")
     assert report_on(scenario.with_(store=None)).result != "broken"
 
 
@@ -49,6 +54,8 @@ def test_wrong_cpp_detector_is_broken(tmp_path):
     assert report_on("singlefailure", node=wrong).result == "survived"
     report = report_on("singlefailure", "AT 200 FAIL 1", node=wrong)
     assert (report.result, report.guarantee) == ("broken", "completeness")
+    # A crash of the introducer just after the last join is no exemption either.
+    assert report_on("singlefailure", "AT 4 FAIL 1", node=wrong).result == "broken"
 
 
 @needs_cpp
@@ -117,12 +124,6 @@ def test_a_restart_does_not_excuse_a_removal_that_the_run_has_without_it(tmp_pat
         assert (answer.result, answer.guarantee, answer.tick) == ("broken", "accuracy", 230)
 
 
-@needs_cpp
-def test_a_crash_of_the_introducer_after_the_last_join_hides_no_bug(tmp_path):
-    wrong = edited(tmp_path / "wrong", "MP1Node.cpp", "> TREMOVE", "> TREMOVE && list[i].id != 1")
-    assert report_on("singlefailure", "AT 4 FAIL 1", node=wrong).result == "broken"
-
-
 @pytest.mark.parametrize("node", ["store", pytest.param(SOLUTION, marks=needs_cpp, id="C++")])
 def test_a_lost_key_is_harm_even_if_no_client_reads_it(node):
     report = report_on("create", "AT 150 FAIL REPLICAS 3 banut", node=node)
@@ -141,8 +142,9 @@ STALE_READ = (
 )
 
 
-@pytest.mark.parametrize("fault", ["AT 50 DELAY 1 UNTIL 120", "AT 70 DROP 0.05 UNTIL 90"])
-@pytest.mark.parametrize("is_added", [False, True])
+@pytest.mark.parametrize(
+    ("fault", "is_added"), [("AT 50 DELAY 1 UNTIL 120", False), ("AT 70 DROP 0.05 UNTIL 90", True)]
+)
 def test_a_fault_does_not_explain_harm_that_the_run_has_without_it(tmp_path, fault, is_added):
     text, timeline = (STALE_READ, fault) if is_added else (STALE_READ + fault, "")
     verdict = verdict_on(text, timeline, node=store_variant(tmp_path, "ignores-updates"))

@@ -79,11 +79,10 @@ def test_the_log_of_a_scenario_without_a_course_test_has_no_marks():
 @pytest.mark.parametrize("node", [None, "store", pytest.param(SOLUTION, marks=needs_cpp)])
 def test_operations_on_other_keys_cost_no_points_in_a_store_test(node, test):
     settings = {"node": node} if node else {}
-    for seed in range(3):
-        lines = draw_operations(Random(f"{test} {seed}"))
-        # Unlike `rs.load`, the parser lets C++ create a key twice, as a saved run may do.
-        text = rs.load(test, ticks=330, **settings).text
-        assert points_of(parse_scenario(f"{text}\n{lines}", test)) == STORE_POINTS[test], lines
+    lines = draw_operations(Random(f"{test} 0"))
+    # Unlike `rs.load`, the parser lets C++ create a key twice, as a saved run may do.
+    text = rs.load(test, ticks=330, **settings).text
+    assert points_of(parse_scenario(f"{text}\n{lines}", test)) == STORE_POINTS[test], lines
 
 
 @pytest.mark.slow

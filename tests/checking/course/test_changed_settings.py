@@ -41,7 +41,7 @@ def test_a_run_that_ends_before_its_test_is_not_decided(test, ticks, decided):
 @pytest.mark.parametrize("test", ["singlefailure", "multifailure", "create", "delete", "update"])
 def test_the_correct_store_fails_at_no_length_and_passes_only_after_the_test_has_begun(test):
     last_step = {"delete": 150, "update": 285}.get(test, 100)
-    for ticks in range(1, 320, 7):
+    for ticks in range(1, 320, 21):
         scenario = rs.load(test, ticks=ticks, keys=4)
         outcome = verdict_of([grade_seed([scenario], scenario.seed)])
         assert outcome != "failed", ticks

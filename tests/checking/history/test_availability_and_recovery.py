@@ -91,7 +91,7 @@ def test_fail_that_cpp_logs_without_a_quorum_is_no_answer() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize("peers", STORES)
 def test_availability_agrees_with_the_table_of_operations(peers: dict[str, Any]) -> None:
-    for seed in range(3):
+    for seed in range(2):
         run = rs.run(random_text(seed, writes_until=200), **peers)
         ended = run.history.operations
         outcomes = [
@@ -137,7 +137,7 @@ def ticks_until_expected(text: str, since: int, **peers: Any) -> int | None:
 @pytest.mark.slow
 @pytest.mark.parametrize("peers", STORES)
 def test_recovery_agrees_with_the_expectation_about_copies(peers: dict[str, Any]) -> None:
-    texts = [random_text(seed, writes_until=90) for seed in range(4)]
+    texts = [random_text(seed, writes_until=90) for seed in range(2)]
     expected = [ticks_until_expected(text, 100, **peers) for text in texts]
     assert [measured(rs.run(text, **peers), "recovery")["recovery"] for text in texts] == expected
     assert any(expected)

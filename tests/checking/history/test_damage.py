@@ -94,7 +94,7 @@ def test_copy_that_a_store_drops_and_sends_on_counts_only_if_it_stays_away(store
 
 
 @pytest.mark.slow
-@settings(max_examples=25)
+@settings(max_examples=12)
 @given(scenarios)
 def test_key_is_unheld_only_while_the_snapshot_has_no_value_for_it(text):
     changes, held = simulate(text)

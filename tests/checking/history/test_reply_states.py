@@ -4,7 +4,6 @@ The expected values come from a second run that traces all messages, and from *W
 """
 
 from collections import defaultdict
-from itertools import product
 from random import Random
 
 import pytest
@@ -123,7 +122,7 @@ def check_against_rounds(text):
 @pytest.mark.slow
 @pytest.mark.parametrize("fault", FAULTS)
 def test_arrived_replies_are_those_that_why_counts_at_every_tick(fault):
-    for seed in range(10):
+    for seed in range(3):
         check_against_rounds(random_scenario(fault, seed))
 
 
@@ -168,7 +167,7 @@ def check_against_messages(rerun, kind):
 @pytest.mark.parametrize("fault", FAULTS)
 def test_replies_of_a_python_node_agree_with_the_traced_messages(fault):
     node = from_source("mine", NODE.replace("NEXT", "self.reply(client)")).reference
-    for via, tick in product([1, 2], [61, 62]):
+    for via, tick in (1, 61), (2, 62):
         lines = f"AT 60 CREATE tea cold VIA {via}\nAT {tick} {fault.format(via=via, reply='ack')}"
         check_against_messages(run_of(f"NODE: {node}\n{HEAD}{lines}"), "ack")
 

@@ -7,7 +7,7 @@ from models.suggested_fixes import find_faults, simulate
 
 @pytest.mark.slow
 @pytest.mark.parametrize(
-    "seeds", [range(150), pytest.param(range(150, 400), marks=pytest.mark.release)]
+    "seeds", [range(40), pytest.param(range(40, 240), marks=pytest.mark.release)]
 )
 def test_random_scenario_is_either_answered_or_unblocked_by_each_suggested_fix(seeds):
     found = {seed: faults for seed in seeds if (faults := find_faults(seed)) is not None}

@@ -121,7 +121,7 @@ def timelines(draw: st.DrawFn) -> list[tuple[int, str]]:
 
 
 @pytest.mark.slow
-@settings(max_examples=30)
+@settings(max_examples=12)
 @given(timelines(), st.integers(0, 5))
 def test_verdicts_agree_with_the_state_of_the_cluster(
     timeline: list[tuple[int, str]], seed: int

@@ -58,15 +58,19 @@ def test_suggested_timeout_is_minimal_under_a_constant_delay(delay):
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("before", ["", "; 5 FAIL 5; 10 RESTART 5", "; 5 SKEW 2 BY -50"])
 @pytest.mark.parametrize(
-    "delays",
+    ("delays", "before"),
     [
-        "DELAY 2", "DELAY 7", "DELAY 1-6", "DELAY 1; 55 DELAY 1", "DELAY 4 FROM 1,2,3,4 TO ALL",
-        "DELAY MESSAGES write BY 9", "SLOW 1 EVERY 7; 55 SLOW 2 EVERY 7; 55 SLOW 4 EVERY 8",
-        "DELAY 2-3; 55 SLOW 3 EVERY 4",
+        ("DELAY 2", ""),
+        ("DELAY 7", "; 5 FAIL 5; 10 RESTART 5"),
+        ("DELAY 1-6", "; 5 SKEW 2 BY -50"),
+        ("DELAY 1; 55 DELAY 1", ""),
+        ("DELAY 4 FROM 1,2,3,4 TO ALL", "; 5 FAIL 5; 10 RESTART 5"),
+        ("DELAY MESSAGES write BY 9", "; 5 SKEW 2 BY -50"),
+        ("SLOW 1 EVERY 7; 55 SLOW 2 EVERY 7; 55 SLOW 4 EVERY 8", ""),
+        ("DELAY 2-3; 55 SLOW 3 EVERY 4", "; 5 FAIL 5; 10 RESTART 5"),
     ],
-)  # fmt: skip
+)
 def test_no_operation_times_out_with_the_suggested_timeout(delays, before):
     text = conf(f"55 {delays}{before}; {EVERY_KIND}", "TICKS: 790")
     assert timeouts(text) > 0

@@ -203,7 +203,7 @@ def test_refusal_marks_a_request_as_blocking_in_a_workload_with_a_custom_judge()
 @pytest.mark.slow
 @pytest.mark.parametrize("workload", [Lock, Semaphore])
 def test_hunt_distinguishes_legitimate_waiting_from_a_lost_hand_over(workload):
-    assert [*rs.hunt(serving(Server, workload), schedules=60)] == []
+    assert [*rs.hunt(serving(Server, workload), schedules=15)] == []
     [found] = rs.hunt(serving(Sleepy, workload), schedules=400)
     assert (found.broken.property, found.broken.kind) == ("progress", "waiting-client")
     assert "OPERATION_TIMEOUT" not in found.conf

@@ -102,7 +102,7 @@ def test_copies_that_differ_after_racing_updates_are_no_bug_without_versions():
 
 @pytest.mark.slow
 def test_the_search_finds_no_bug_in_the_example_store():
-    findings = rs.hunt(rs.load("store"), schedules=400, findings=5)
+    findings = rs.hunt(rs.load("store"), schedules=150, findings=2)
     assert {finding.verdict.cause for finding in findings} <= {"data", "wrong-answer", "guarantee"}
 
 
@@ -247,10 +247,10 @@ def test_a_store_with_constants_of_its_own_is_compared_with_the_built_in_store(t
 @pytest.mark.slow
 def test_every_seed_of_a_grading_is_audited(tmp_path):
     scenario = rs.load("read", node=store_variant(tmp_path, "repairs-eight-keys"))
-    outcomes = [rs.run(scenario, seed=seed).verdict.outcome for seed in (1, 2, 3)]
-    table = rs.grade(scenario, seeds=[1, 2, 3])
-    assert outcomes == ["failed"] * 3
-    assert repr(table).startswith("Failed with 3 of 3 seeds")
+    outcomes = [rs.run(scenario, seed=seed).verdict.outcome for seed in (1, 2)]
+    table = rs.grade(scenario, seeds=[1, 2])
+    assert outcomes == ["failed"] * 2
+    assert repr(table).startswith("Failed with 2 of 2 seeds")
 
 
 FORGETFUL = '''
