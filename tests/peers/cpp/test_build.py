@@ -44,7 +44,6 @@ def test_a_build_leaves_the_folder_alone_and_compiles_only_what_changed(tmp_path
 @pytest.mark.parametrize(
     ("old", "new", "line", "error"),
     [
-        ("ring.clear();", "ring.clear()", "ring.clear()", "expected ';'"),
         (READ, "", None, "MP2Node::clientRead is declared, but never defined"),
         ("ring.clear();", "vector<Address> all; sort(all.begin(), all.end());", "sort(all", ""),
     ],

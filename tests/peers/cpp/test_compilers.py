@@ -89,6 +89,7 @@ def test_sloppy_code_earns_its_points_and_gets_a_note(chosen: Compiler, tmp_path
     assert any(note.startswith("MP1Node.cpp:5: ") and "`return`" in note for note in grade.notes)
 
 
+@pytest.mark.release
 @pytest.mark.skipif(not (shutil.which("make") and shutil.which("g++")), reason="needs make, g++")
 def test_changing_the_compiler_causes_regrading(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch

@@ -55,7 +55,17 @@ def test_other_peers_still_accept_the_line(timeline: str, word: str) -> None:
 
 
 @pytest.mark.slow
-@each_refused
+@pytest.mark.parametrize(
+    ("timeline", "word"),
+    [
+        ("AT 100 CREATE user::1 ann", "colons"),
+        ("AT 100 CREATE a 100%s", "printf"),
+        ('AT 100 CREATE a ""', "empty value"),
+        pytest.param(f"AT 100 CREATE a {'x' * 3900}", "has 3,901", id="too long"),
+        ("AT 100 CREATE a one\nAT 120 CREATE a two", "already exist"),
+        ("AT 52 CREATE a one", "until tick 53"),
+    ],
+)
 def test_saved_run_names_the_limit_and_accuses_nobody(timeline: str, word: str) -> None:
     run = rs.run(f"{HEAD}RULES: 13\n{timeline}\nAT 130 FAIL 3", node=SOLUTION)
     assert (run.verdict.outcome, word in str(run.verdict)) == ("undecided", True)

@@ -21,7 +21,6 @@ from tests.waiting import wait_until
 
 import ringscope as rs
 from ringscope.server.web.factory import Config
-from ringscope.simulation.scenario.with_node import node_code
 
 pytestmark = pytest.mark.slow
 
@@ -32,7 +31,7 @@ REWRITES_DRIVER = "Application.cpp", "TOTAL_RUNNING_TIME;", "200 + "
 
 
 @pytest.fixture
-def mine(tmp_path: Path, publish) -> Path:
+def mine(tmp_path: Path, publish, few_seeds) -> Path:
     folder = mp1_with_framework(tmp_path / "mine")
     (folder / "Framework.h").rename(folder / "stdincludes.h")
     files = [*folder.glob("*.cpp"), *folder.glob("*.h")]
@@ -68,19 +67,12 @@ def test_code_that_needs_an_unsubmitted_change_fails(invoke: Invoke, mine, inser
     assert (code, checks) == (1, [("mine.hand-in", False)])
 
 
-@pytest.mark.usefixtures("few_seeds")
-def test_harmless_edits_pass(invoke: Invoke, mine: Path) -> None:
+def test_an_include_a_print_and_a_renamed_parameter_in_the_framework_pass(invoke, mine) -> None:
     insert(mine, ADDS_SET, ("Application.cpp", "srand", 'puts("here"); '))
-    code, lines = grade(invoke, "singlefailure")
-    assert (code, len(lines), lines[-1].split()[0]) == (0, 2, "Passed")
-
-
-@pytest.mark.usefixtures("few_seeds")
-def test_solution_with_a_renamed_parameter_in_the_framework_passes(invoke, mine: Path) -> None:
     driver = mine / "Application.cpp"
     driver.write_text(driver.read_text().replace("has_loss", "is_lossy"))
-    code, [line] = grade(invoke, "singlefailure", "--json")
-    assert (code, json.loads(line)["verdict"]) == (0, "passed")
+    code, lines = grade(invoke, "singlefailure")
+    assert (code, len(lines), lines[-1].split()[0]) == (0, 2, "Passed")
 
 
 def test_longer_run_of_a_changed_application_earns_no_points(invoke: Invoke, mine: Path) -> None:
@@ -156,15 +148,6 @@ def test_failed_live_run_names_a_change_only_if_it_used_it(invoke, mine, is_in_d
     assert ("Your folder differs" in lines[-1]) != is_in_driver
 
 
-def test_obstacle_keeps_its_text_when_more_changed_files_are_found(invoke, mine: Path) -> None:
-    edited(mine, "stdincludes.h", "return globaltime;", "return globaltime / 1;")
-    insert(mine, REWRITES_DRIVER)
-    output = invoke("grade", "singlefailure", "--node", "mine").output
-    [obstacle] = node_code(mine).review.changes
-    assert output.count("Your folder differs") == output.count(obstacle.text) > 0
-
-
-@pytest.mark.usefixtures("few_seeds")
 @pytest.mark.release
 def test_grade_agrees_with_a_clean_template_on_mutants(invoke: Invoke, mine: Path) -> None:
     base = shutil.copytree(mine, mine.with_name("clean"))

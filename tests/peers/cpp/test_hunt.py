@@ -57,6 +57,7 @@ def test_write_overwritten_by_an_old_copy_gets_no_crash_exemption() -> None:
     assert {violation.excuse for violation in found if violation} == {""}
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("old", "new"), [
     ("value = table[key];", "value = table.begin()->second;"),
     ("  stabilizationProtocol();\n", ""),

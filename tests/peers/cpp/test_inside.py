@@ -31,24 +31,30 @@ def calls_of(scenario, tick: int) -> list:
     return calls
 
 
-def test_crash_report_lists_the_callers(tmp_path: Path) -> None:
-    folder = edited(tmp_path / "mine", old="  string head", new="  *(int *)0 = 1;\n  string head")
-    [crash] = events_of(scenario_of(folder, "AT 55 READ a", 60), NodeFailed)
+@pytest.fixture(scope="module")
+def crashing(tmp_path_factory: pytest.TempPathFactory) -> Path:
+    """The solution in which the key of an operation chooses a way to crash in `send`."""
+    mistakes = """  if (first == "null") *(int *)0 = 1;
+      if (first == "copy") { Transaction copy = *(Transaction *)8; }
+      string head"""
+    return edited(tmp_path_factory.mktemp("cpp") / "mine", old="  string head", new=mistakes)
+
+
+def test_crash_report_lists_the_callers(crashing: Path) -> None:
+    [crash] = events_of(scenario_of(crashing, "AT 55 READ null", 60), NodeFailed)
     assert (crash.handler, [(caller.function, caller.line) for caller in crash.callers]) == (
         "send",
         [
-            ("ask", line_of(folder, "g_transID, type")),
-            ("clientRead", line_of(folder, "clientRead")),
+            ("ask", line_of(crashing, "g_transID, type")),
+            ("clientRead", line_of(crashing, "clientRead")),
         ],
     )
     assert "send was called from ask (MP2Node.cpp:" in crash.text
 
 
-def test_crash_is_not_located_in_a_compiler_generated_method(tmp_path: Path) -> None:
-    copy = "  Transaction copy = *(Transaction *)8;\n  string head"
-    folder = edited(tmp_path / "mine", old="  string head", new=copy)
-    [crash] = events_of(scenario_of(folder, "AT 55 READ a", 60), NodeFailed)
-    assert (crash.handler, crash.line) == ("send", line_of(folder, "Transaction copy"))
+def test_crash_is_not_located_in_a_compiler_generated_method(crashing: Path) -> None:
+    [crash] = events_of(scenario_of(crashing, "AT 55 READ copy", 60), NodeFailed)
+    assert (crash.handler, crash.line) == ("send", line_of(crashing, "Transaction copy"))
 
 
 def test_a_crash_names_a_method_that_fails_to_return_an_object(tmp_path: Path) -> None:
@@ -132,7 +138,8 @@ def test_debug_refuses_a_stopping_point_that_does_not_exist(
     assert (result.exit_code, complaint in result.output) == (2, True)
 
 
-@pytest.mark.parametrize("name", ["gdb", pytest.param("lldb", marks=pytest.mark.release)])
+@pytest.mark.release
+@pytest.mark.parametrize("name", ["gdb", "lldb"])
 def test_a_debugger_stops_at_a_turn_at_a_message_and_at_a_crash(invoke: Invoke, faulty, name):
     if not shutil.which(name):
         pytest.skip(f"needs {name}")

@@ -14,6 +14,7 @@ import psutil
 import pytest
 from tests.cli.conftest import Invoke
 from tests.cli.conftest import invoke as invoke
+from tests.grading.submissions.official_runs.test_confirmation import few_seeds as few_seeds
 from tests.grading.submissions.official_runs.test_confirmation import mp1_with_framework
 from tests.peers.cpp.conftest import SOLUTION, edited, scenario_of
 from tests.server.conftest import application
@@ -81,6 +82,7 @@ def assert_untouched(private: Path, listener: socket.socket) -> None:
         listener.accept()
 
 
+@pytest.mark.usefixtures("few_seeds")
 def test_graded_folder_reaches_nothing(invoke: Invoke, curious, private, listener) -> None:
     result = invoke("grade", "singlefailure", "--node", str(curious))
     assert "30 of 30 points" in result.output

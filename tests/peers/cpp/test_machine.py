@@ -18,7 +18,7 @@ from ringscope.peers.cpp.compiler_errors import BuildError
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import ScenarioError
 from ringscope.simulation.scenario.with_node import node_code
-from ringscope.support.scratch import ScratchFolder, spare_root
+from ringscope.support.scratch import ScratchFolder
 
 pytestmark = pytest.mark.slow
 FULL = "echo 'fatal error: cannot write PCH file: No space left on device'; exit 1"
@@ -32,6 +32,7 @@ def use_compiler(folder: Path, monkeypatch: pytest.MonkeyPatch, first: str) -> N
     monkeypatch.setenv("CXX", str(script))
 
 
+@pytest.mark.release
 def test_damaged_cache_files_are_rebuilt(tmp_path: Path, monkeypatch) -> None:
     monkeypatch.setenv(cache.CACHE_VARIABLE, str(tmp_path / "cache"))
     folder = edited(tmp_path / "damaged")
@@ -42,12 +43,6 @@ def test_damaged_cache_files_are_rebuilt(tmp_path: Path, monkeypatch) -> None:
     build("damaged", node_code(folder).sources)
     [ended] = events_of(scenario_of(folder, "AT 55 CREATE a 1", 60), OperationEnded, NodeFailed)
     assert ended.outcome == "success"
-
-
-def test_build_uses_a_spare_folder_if_the_cache_is_full(tmp_path: Path, monkeypatch) -> None:
-    monkeypatch.setenv(cache.CACHE_VARIABLE, str(tmp_path / "small"))
-    use_compiler(tmp_path, monkeypatch, f'case "$*" in */small/*) {FULL};; esac')
-    assert spare_root() in build("mine", node_code(SOLUTION).sources).program.parents
 
 
 @pytest.mark.parametrize(

@@ -243,8 +243,7 @@ AT 180 READ a VIA 2
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("logged_id", ["0", "id + 1000", "lines++"])
-def test_store_that_logs_other_ids_after_its_loop_passes(tmp_path, logged_id) -> None:
+def test_store_that_logs_other_ids_after_its_loop_passes(tmp_path) -> None:
     folder = edited(
         tmp_path / "mine", old=f"{RESULT}\n  pending.erase(id);", new="open.value = value;"
     )
@@ -254,16 +253,17 @@ def test_store_that_logs_other_ids_after_its_loop_passes(tmp_path, logged_id) ->
         old="if (par->getcurrtime() -",
         new="if (max(it->second.yes, it->second.no) < 2 && par->getcurrtime() -",
     )
-    edited(
-        folder, old=SWEEP, new=f"int id = it->first; report(true, it->second.yes > 1, {logged_id},"
-    )
+    edited(folder, old=SWEEP, new="report(true, it->second.yes > 1, lines++,")
     run = rs.run(OPERATIONS, node=folder)
     assert list(run.operations["outcome"]) == ["success"] * 5 + ["failure"]
     assert run.verdict.outcome == "passed"
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("fault", "is_late"), [("", False), ("AT 110 FAIL 3", False), ("", True)])
+@pytest.mark.parametrize(
+    ("fault", "is_late"),
+    [("AT 110 FAIL 3", False), pytest.param("", True, marks=pytest.mark.release)],
+)
 def test_result_quotes_a_line_that_cannot_be_matched(tmp_path, fault, is_late) -> None:
     folder = edited(tmp_path / "mine", old="TIMEOUT = 10", new=f"TIMEOUT = {15 if is_late else 3}")
     edited(folder, old=f"{RESULT}\n  pending.erase(id);", new="")

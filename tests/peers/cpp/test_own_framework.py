@@ -60,9 +60,16 @@ def outcomes(folder: Path, timeline: str) -> list[str]:
     return [ended.outcome for ended in events_of(scenario_of(folder, timeline), OperationEnded)]
 
 
-@pytest.mark.parametrize("changes", TOO_SMALL_FOR_GOSSIP.values(), ids=TOO_SMALL_FOR_GOSSIP)
-def test_store_with_a_minimal_framework_runs_only_with_its_own_mp1(tmp_path: Path, changes) -> None:
-    folder = rewritten(tmp_path / "mine", changes)
+@pytest.mark.parametrize(
+    "name",
+    [
+        "no address",
+        pytest.param("an entry needs arguments", marks=pytest.mark.release),
+        pytest.param("a list of its own", marks=pytest.mark.release),
+    ],
+)
+def test_store_with_a_minimal_framework_runs_only_with_its_own_mp1(tmp_path: Path, name) -> None:
+    folder = rewritten(tmp_path / "mine", TOO_SMALL_FOR_GOSSIP[name])
     assert outcomes(folder, CLIENTS) == ["success", "success"]
     with pytest.raises(ScenarioError, match="mine cannot run with a built-in membership"):
         outcomes(folder, ON_GOSSIP)
@@ -90,6 +97,7 @@ def test_unusual_types_and_names_cost_no_feature(tmp_path: Path) -> None:
     assert (seen.in_group, seen.heartbeat, seen.members[0]) == (True, 7, ListEntry(1, 59, 59))
 
 
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("make"), reason="needs make")
 def test_build_falls_back_to_cpp11_only_if_the_makefile_names_no_standard(tmp_path: Path) -> None:
     folder = rewritten(tmp_path / "mine", {" -std=c++11": ""})

@@ -78,9 +78,9 @@ def test_a_flood_stops_all_peers_in_the_same_way_each_time(flood: Path) -> None:
     ("key", "limit"),
     [
         ("sends", "messages"),
-        ("thrice", "messages"),
+        pytest.param("thrice", "messages", marks=pytest.mark.release),
         ("logs", "log"),
-        ("long", "log"),
+        pytest.param("long", "log", marks=pytest.mark.release),
         ("burst", "log"),
         ("slow", "time"),
         ("leaks", "memory"),
@@ -102,6 +102,7 @@ def test_an_allocation_of_a_nonsensical_size_is_an_ordinary_crash(habits: Path) 
     assert [failure.limit for failure in failures(habits, "nonsense")] == [None] * 3
 
 
+@pytest.mark.release
 def test_the_second_endless_loop_stops_the_run(habits: Path) -> None:
     first, *others = failures(habits, "loops")
     assert (first.line, first.limit) == (line_of(habits, '"loops"'), None)

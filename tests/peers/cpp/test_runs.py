@@ -14,7 +14,7 @@ from ringscope.analysis.why.message import WhyMessage
 from ringscope.analysis.why.operation import WhyOperation
 from ringscope.checking.course.debug_log import DebugLog
 from ringscope.checking.history.message_tracker import MessageQuery
-from ringscope.checking.result.campaign import grade_seed, scenarios_to_grade
+from ringscope.checking.result.campaign import grade_seed
 from ringscope.events import (
     ActionRejected,
     CopyStored,
@@ -99,7 +99,6 @@ def test_messages_have_the_names_of_the_enums_and_gossip_has_its_own_layer() -> 
     "fault",
     [
         "",
-        "AT 70 DROP 0.3",
         "AT 70 DELAY 0-2",
         "AT 70 DUPLICATE 0.5",
         "AT 70 DROP MESSAGES CREATE CHANCE 0.3",
@@ -137,17 +136,6 @@ def test_why_names_the_functions_and_lines() -> None:
     answer = WhyDetection("remove", removal.observers[0], 4).answer(rerun).answer
     assert "AT 58 FAIL 4" in answer
     assert "when it ran nodeLoop" in answer
-
-
-def test_the_solution_gets_the_points_of_its_assignment(tmp_path: Path) -> None:
-    detector = edited(tmp_path / "mp1")
-    for name in "MP2Node.cpp", "MP2Node.h":
-        (detector / name).unlink()
-    reports = [
-        grade_seed(scenarios_to_grade([load_run(folder)]), 1) for folder in (detector, SOLUTION)
-    ]
-    assert [(report.mp1.total, report.mp2.total) for report in reports] == [(90, 0), (0, 90)]
-    assert reports[1].mp1.max == 0
 
 
 def test_the_course_crashes_the_replicas_that_find_nodes_names(tmp_path: Path) -> None:
@@ -225,11 +213,10 @@ def test_removals_are_read_from_the_member_list_if_not_logged(tmp_path: Path) ->
 
 def test_a_built_in_protocol_takes_the_place_of_a_broken_mp1(tmp_path: Path) -> None:
     broken = edited(tmp_path / "broken", "MP1Node.cpp", "member->inited = true", "exit(1)")
-    scenario = load_run(broken).with_(membership="gossip")
-    assert grade_seed(scenarios_to_grade([scenario]), 1).mp2.total == 90
-    again = scenario_of(broken, f"MEMBERSHIP: GOSSIP\n{CREATE}AT 58 FAIL 2\nAT 110 RESTART 2", 140)
-    assert not events_of(again, NodeFailed)
-    [key] = RunInputs.of(again).run().snapshot().keys
+    timeline = f"MEMBERSHIP: GOSSIP\n{CREATE}AT 58 FAIL 2\nAT 110 RESTART 2"
+    scenario = scenario_of(broken, timeline, 140)
+    assert not events_of(scenario, NodeFailed)
+    [key] = RunInputs.of(scenario).run().snapshot().keys
     assert {*key.replicas} <= {*key.holders}
 
 

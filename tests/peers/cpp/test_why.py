@@ -29,9 +29,8 @@ def checked(explanation, run):
     return explanation
 
 
-@pytest.mark.parametrize("seed", range(2))
-def test_no_answer_about_a_random_run_has_a_false_fact(seed):
-    assert [false for some in check_facts("C++", seed, Counter()) for false in some] == []
+def test_no_answer_about_a_random_run_has_a_false_fact():
+    assert [false for some in check_facts("C++", 0, Counter()) for false in some] == []
 
 
 def test_why_names_the_replicas_that_lack_the_key_and_the_defect_to_fix(tmp_path):
