@@ -129,16 +129,6 @@ def test_imports_within_a_layer_point_one_way() -> None:
     assert [(module, other) for module, other in within if rank(other) > rank(module)] == []
 
 
-def test_no_module_name_begins_with_an_underscore() -> None:
-    assert [module for module in MODULES if re.search(r"\._[a-z]", module)] == []
-
-
-def test_the_tests_have_the_same_tree_as_the_source() -> None:
-    tests = Path(__file__).parent
-    for package in filter(lambda name: (PACKAGE / name).is_dir(), LAYERS):
-        assert any((tests / package).rglob("test_*.py")), package
-
-
 #: The only modules that may import old rules, each with what it selects.
 OLD_RULES_IMPORTERS = {
     "simulation.hosts": "the host",

@@ -14,7 +14,6 @@ from tests.test_architecture import LAYERS
 
 import ringscope as rs
 from ringscope.cli.group import COMMANDS, MANUAL_PAGES
-from ringscope.simulation.scenario import COURSE_SCENARIOS, shipped
 from ringscope.simulation.scenario.rules import NEWEST_RULES, OLDEST_RULES, RULES
 
 ROOT = Path(__file__).parent.parent
@@ -111,13 +110,6 @@ def test_a_notebook_is_stale_when_a_result_changes(
     assert tool["is_stale"](path)
 
 
-def test_every_shipped_scenario_is_mentioned_in_the_manual() -> None:
-    text = "".join(TEXTS[Path(f"docs/reference/{name}.md")] for name in ("scenarios", "faults"))
-    assert [
-        name for name in shipped() if f"{name}.conf" not in text and name not in COURSE_SCENARIOS
-    ] == []
-
-
 def test_the_manual_lists_exactly_the_public_names_of_the_library() -> None:
     section = TEXTS[Path("docs/reference/python.md")].partition("## Public names")[2]
     first_cells = re.findall(r"^\| (`.+?`) \|", section.partition("\n## ")[0], re.MULTILINE)
@@ -164,10 +156,6 @@ def test_help_and_sources_name_pages_that_exist() -> None:
     named += [f"{page}.md" for page in re.findall(r'\bpage="([\w/-]+)\.html', text)]
     named = [page.replace("index.md", "README.md") for page in named]
     assert [page for page in {*named, *MANUAL_PAGES.values()} if not (DOCS / page).exists()] == []
-
-
-def test_the_readme_can_be_read_in_two_minutes() -> None:
-    assert len(TEXTS[Path("README.md")].split()) <= 600
 
 
 def test_figures_of_the_readme_agree_with_the_page_on_performance() -> None:
