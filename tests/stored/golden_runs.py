@@ -12,7 +12,7 @@ from random import Random
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.scenario import parse_scenario
 
-#: `make test` repeats the short runs, and the slow lane the long ones.
+#: `make test` repeats the short runs, and the other lanes the long ones.
 SHORT_SEEDS, LONG_SEEDS = range(8), range(100, 130)
 PARTS = "answers", "copies", "members", "messages"
 #: For each type of event, its part and the fields that are hashed.

@@ -7,11 +7,23 @@ from tests.stored.releases import RELEASES
 from ringscope.simulation.scenario.rules import NEWEST_RULES, RULES
 
 FIRST_RELEASES = {release.rules: release for release in reversed(RELEASES)}
-SEEDS = [*SHORT_SEEDS, *(pytest.param(seed, marks=pytest.mark.slow) for seed in LONG_SEEDS)]
 
 
-@pytest.mark.parametrize("seed", SEEDS)
-@pytest.mark.parametrize("rules", FIRST_RELEASES, ids="rules {}".format)
+def as_case(rules, seed):
+    """The slow lane has each long run under one rules number, and the release lane has the rest."""
+    if seed in SHORT_SEEDS:
+        marks = []
+    elif rules == list(FIRST_RELEASES)[seed % len(FIRST_RELEASES)]:
+        marks = [pytest.mark.slow]
+    else:
+        marks = [pytest.mark.release]
+    return pytest.param(rules, seed, id=f"rules {rules}-{seed}", marks=marks)
+
+
+@pytest.mark.parametrize(
+    ("rules", "seed"),
+    [as_case(rules, seed) for rules in FIRST_RELEASES for seed in (*SHORT_SEEDS, *LONG_SEEDS)],
+)
 def test_released_run_is_unchanged(rules, seed, tmp_path_factory):
     release = FIRST_RELEASES[rules]
     rows = map(str.split, (release.folder / "golden-runs.txt").read_text().splitlines())

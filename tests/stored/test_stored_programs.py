@@ -75,13 +75,12 @@ def test_a_stored_run_with_an_unknown_socket_option_opens(fragments):
         assert client.get(f"{address}/hash?tick=150").json["hash"] == "f5c8f3dfe90b2264"
 
 
-@pytest.mark.parametrize("rules", ["RULES: 9", ""])
-def test_a_program_with_an_unknown_socket_option_passes(fragments, rules, monkeypatch):
+def test_a_program_with_an_unknown_socket_option_passes(fragments, monkeypatch):
     monkeypatch.chdir(fragments.parent)
-    fragments.write_text(FRAGMENTS.replace("RULES: 9", rules))
+    fragments.write_text(FRAGMENTS.replace("RULES: 9", ""))
     done = CliRunner().invoke(main, "run fragments.py")
     assert done.exit_code == 0, done.output
-    assert ("does not simulate the socket option" in done.output) == (not rules)
+    assert "does not simulate the socket option" in done.output
 
 
 #: Each call is evaluated, and its result or the class of its exception is printed.

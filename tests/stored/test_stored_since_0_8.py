@@ -18,7 +18,7 @@ from tests.server.jobs.test_hand_ins import folders, list_changes
 from tests.stored.releases import RELEASES
 from tests.stored.store import PHONES, write_class
 from tests.stored.test_stored import since_0_8, since_0_9
-from tests.stored.test_stored_server import as_then, check_all, seen
+from tests.stored.test_stored_server import as_then, check_folder, seen
 
 from ringscope.cli import main
 from ringscope.server.web.factory import Config
@@ -33,9 +33,18 @@ def folder(release, tmp_path):
 
 @pytest.mark.slow
 @since_0_8
+def test_old_folder_opens_and_the_runs_added_by_its_release_have_equal_histories(release, folder):
+    """Each release stores the runs of the one before it, and then runs with its new features."""
+    earlier = RELEASES[RELEASES.index(release) - 1]
+    first_run = min(len(earlier.expected["runs"]), len(release.expected["runs"]) - 1)
+    check_folder(folder, release.expected, first_run)
+
+
+@pytest.mark.release
+@since_0_8
 def test_old_runs_open_with_equal_histories_even_if_their_node_is_not_served(release, folder):
     assert len([*folder.glob("ringscope.nodes/mine@*.py")]) == 2
-    check_all(folder, release.expected)
+    check_folder(folder, release.expected)
 
 
 @pytest.mark.skipif(not any(map(shutil.which, ("g++", "clang++"))), reason="needs a C++ compiler")
@@ -114,7 +123,7 @@ def test_old_grade_book_can_be_continued(release, tmp_path):
     )
 
 
-@pytest.mark.slow
+@pytest.mark.release
 @NEEDS_MAKE
 @pytest.mark.parametrize("release", SINCE_0_15, ids=lambda release: release.folder.name)
 def test_old_class_of_programs_takes_late_work_and_can_withdraw_it(release, folder, tmp_path):

@@ -40,7 +40,9 @@ def source(tmp_path_factory):
 
 
 def as_parameter(example: str):
-    return pytest.param(example, marks=[NEEDS_BASH] if example.endswith(PAGE_SUFFIXES) else [])
+    """A page starts many processes, and `test_manuals.py` runs today's pages in the slow lane."""
+    marks = [NEEDS_BASH, pytest.mark.release] if example.endswith(PAGE_SUFFIXES) else []
+    return pytest.param(example, marks=marks)
 
 
 @pytest.mark.parametrize("example", [as_parameter(example) for example in RECORDED])
