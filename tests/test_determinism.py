@@ -94,7 +94,7 @@ def scenario() -> Scenario:
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "environment",
-    [{"PYTHONHASHSEED": "1"}, {"PYTHONHASHSEED": "2"}, {"NUMBA_DISABLE_JIT": "1"}],
+    [{"PYTHONHASHSEED": "1"}, {"PYTHONHASHSEED": "2", "NUMBA_DISABLE_JIT": "1"}],
     ids=lambda environment: "-".join(environment),
 )
 def test_another_process_computes_the_same_run(

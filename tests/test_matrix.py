@@ -388,7 +388,31 @@ FEATURES = [
 ]
 
 
-@pytest.fixture(scope="module", params=each_host(HOSTS))
+#: The slow lane has each row and each column at least once. The release lane has the other cells.
+SLOW_CELLS = {
+    "store": [verdict, search, live],
+    "store, rules 8": [export],
+    "store, rules 7": [link, sweep],
+    "Python store": [why, story],
+    "Python lists": [seeds, course],
+    "C++ MP1": [serve],
+    "C++ MP2": [grade, debug],
+    "C++ on gossip": [membership, verify],
+    "program": [run, saved_page],
+}
+
+
+def list_cells():
+    """Yield the cells row by row, because the cells of a row share a server."""
+    for row in each_host(HOSTS):
+        [host] = row.values
+        for feature in FEATURES:
+            lane = pytest.mark.slow if feature.check in SLOW_CELLS[host] else pytest.mark.release
+            name = f"{host}-{feature.check.__name__}"
+            yield pytest.param(host, feature, id=name, marks=[*row.marks, lane])
+
+
+@pytest.fixture(scope="module")
 def doors(request, tmp_path_factory, notebook_server):
     peers, folder = HOSTS[request.param], tmp_path_factory.mktemp("matrix")
     if "C++" in request.param and not any(map(shutil.which, ("g++", "clang++"))):
@@ -405,8 +429,7 @@ def doors(request, tmp_path_factory, notebook_server):
             yield Doors(peers, server.url)
 
 
-@pytest.mark.slow
-@pytest.mark.parametrize("feature", FEATURES, ids=lambda feature: feature.check.__name__)
+@pytest.mark.parametrize(("doors", "feature"), list(list_cells()), indirect=["doors"])
 def test_feature_works_on_a_host_or_is_refused_as_its_capabilities_declare(doors, feature):
     refused = feature.check(doors)
     assert (refused is None) == feature.is_offered(doors.run.scenario.capabilities)

@@ -96,15 +96,13 @@ def compiled_wheel(sources: None, tmp_path: Path) -> Path:
     return tmp_path / build_wheel(str(tmp_path))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("version", "package"),
     [
-        pytest.param(RUNNING, "compiled_wheel", marks=pytest.mark.slow),
-        pytest.param(RUNNING, "sdist", marks=pytest.mark.release),
-        *(
-            pytest.param(version, "wheel", marks=pytest.mark.release)
-            for version in sorted({*SUPPORTED, RUNNING})
-        ),
+        (RUNNING, "compiled_wheel"),
+        (RUNNING, "sdist"),
+        *((version, "wheel") for version in sorted({*SUPPORTED, RUNNING})),
     ],
 )
 def test_installed_package_works_in_a_bare_environment(
@@ -114,7 +112,7 @@ def test_installed_package_works_in_a_bare_environment(
     tmp_path: Path,
 ) -> None:
     bare = tmp_path / "bare"
-    # Only the release lane takes the newest dependencies, so a new one cannot fail CI.
+    # One case has the pinned dependencies, and the others have the newest ones.
     is_pinned = package == "compiled_wheel"
     install(request.getfixturevalue(package), python(version), bare, is_pinned=is_pinned)
 

@@ -108,31 +108,21 @@ def test_summary_lists_only_slow_tests_without_the_slow_marker(run):
     assert re.findall(r"::test_(\w+)", named) == ["long_but_unmarked"]
 
 
-@pytest.mark.parametrize(
-    "code",
-    [
-        "def test_it(): pytest.skip('needs a tool')",
-        "@pytest.mark.skipif(True, reason='needs a tool')\ndef test_it(): pass",
-        "pytest.importorskip('a_missing_package')",
-        "@pytest.mark.xfail\ndef test_it(): assert False",
-    ],
-    ids=["in a test", "by a marker", "a whole file", "an expected failure"],
-)
-def test_an_unexpected_skip_fails_only_in_ci(run, tmp_path, code):
-    (tmp_path / "tests/test_skipped.py").write_text(f"import pytest\n{code}\n")
-    assert run().returncode == 0
-    in_ci = run(ci="true")
-    assert in_ci.returncode != 0
-    assert "CI does not expect this skip" in in_ci.stdout
-
-
-def test_a_listed_skip_passes_in_ci(run, tmp_path):
-    reason = "needs POSIX" if sys.platform == "win32" else "POSIX replaces an open file"
+def test_a_skip_fails_only_in_ci_and_only_if_it_is_not_listed(run, tmp_path):
+    listed = "needs POSIX" if sys.platform == "win32" else "POSIX replaces an open file"
     (tmp_path / "tests/test_skipped.py").write_text(
-        f"import pytest\ndef test_it(): pytest.skip({reason!r})"
+        "import pytest\n"
+        "def test_skips_itself(): pytest.skip('needs a tool')\n"
+        "@pytest.mark.skipif(True, reason='needs a tool')\ndef test_marked(): pass\n"
+        "@pytest.mark.xfail\ndef test_expected_to_fail(): assert False\n"
+        f"def test_listed(): pytest.skip({listed!r})\n"
     )
-    in_ci = run(ci="true")
-    assert (in_ci.returncode, "1 skipped" in in_ci.stdout) == (0, True)
+    (tmp_path / "tests/test_file.py").write_text("import pytest; pytest.importorskip('missing')")
+    assert run().returncode == 0
+    in_ci = run("--continue-on-collection-errors", ci="true")
+    assert in_ci.returncode == pytest.ExitCode.TESTS_FAILED
+    assert "2 failed, 6 passed, 1 skipped, 2 errors" in in_ci.stdout
+    assert "CI does not expect this skip" in in_ci.stdout
 
 
 def test_a_failure_in_a_worker_is_saved_with_its_seed_and_output(run, tmp_path):

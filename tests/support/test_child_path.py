@@ -25,6 +25,7 @@ rs.serve("MAX_NNB: 251\\nTICKS: 5\\n", paused=True).step()  # A large run has it
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_workers_and_servers_start_if_the_packages_were_appended_to_the_path(tmp_path):
     venv.create(tmp_path / "bare")
     python = Path(sysconfig.get_path("scripts", "venv", {"base": tmp_path / "bare"}), "python")

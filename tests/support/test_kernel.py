@@ -90,10 +90,13 @@ def result(copy: Path, monkeypatch: pytest.MonkeyPatch) -> Result:
 
 
 @pytest.mark.slow
-def test_editing_a_kernel_or_constant_recompiles_its_callers(copy: Path, result: Result) -> None:
-    assert result(step=1, times=2) == "21"
-    assert result(step=1, times=3) == "31"
-    assert result(step=5, times=3) == "35"
+def test_kernels_compile_with_a_notice_once_and_again_after_an_edit(copy, result) -> None:
+    notice = "Compiling the simulation, for the first run only. This may take a minute."
+    shown = [line for line in result(AT_A_TERMINAL, step=1, times=2).splitlines() if line.strip()]
+    assert shown == [notice, "kernel 1 of 2", "kernel 2 of 2", "21"]
+    # Even a read-only package without a home folder uses the compiled kernels.
+    assert result(AT_A_TERMINAL + READ_ONLY + NO_HOME, step=1, times=2) == "21"
+    assert result(TOLD, step=1, times=3).splitlines() == [notice, "31"]
     assert len(list((copy / "__pycache__" / "kernels").iterdir())) == 1, "old code is deleted"
 
 
@@ -114,6 +117,7 @@ def test_kernel_is_compiled_even_if_caching_fails(result: Result, trouble: str) 
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_damaged_cache_is_replaced(result: Result, copy: Path) -> None:
     result(step=1, times=2)
     [index] = copy.rglob("*.nbi")
@@ -124,6 +128,7 @@ def test_damaged_cache_is_replaced(result: Result, copy: Path) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_kernel_is_compiled_even_if_numbas_cache_has_another_interface(result: Result) -> None:
     changed = (
         "from numba.core.caching import FunctionCache; FunctionCache.save_overload = lambda: None\n"
@@ -141,21 +146,7 @@ def test_users_numba_function_can_call_a_kernel(result: Result) -> None:
 
 
 @pytest.mark.slow
-def test_first_compilation_prints_a_notice_and_shows_progress_at_a_terminal(result: Result) -> None:
-    notice = "Compiling the simulation, for the first run only. This may take a minute."
-    assert result(TOLD, step=2, times=2).splitlines() == [notice, "22"]
-    shown = [line for line in result(AT_A_TERMINAL, step=1, times=2).splitlines() if line.strip()]
-    assert shown == [notice, "kernel 1 of 2", "kernel 2 of 2", "21"]
-    assert result(AT_A_TERMINAL, step=1, times=2) == "21"
-
-
-@pytest.mark.slow
-def test_read_only_package_without_a_home_folder_uses_the_compiled_kernels(result: Result) -> None:
-    result(step=1, times=2)
-    assert result(AT_A_TERMINAL + READ_ONLY + NO_HOME, step=1, times=2) == "21"
-
-
-@pytest.mark.slow
+@pytest.mark.release
 def test_numba_cache_dir_chooses_the_cache_folder(
     result: Result, copy: Path, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -181,12 +172,13 @@ def test_the_extension_needs_no_numba_is_built_once_and_is_never_stale(
     monkeypatch.setenv("CC", "false")
     assert result(TOLD + build, step=1, times=2) == "", "it is taken from the user's cache"
     show = "from ringscope.inner.caller import result; result(1); print(*result._by_types.values())"
-    assert result(NO_NUMBA + show, step=1, times=2).startswith("<built-in method kernel_")
-    assert result(step=1, times=2) == "21"
+    code, value = result(NO_NUMBA + show, step=1, times=2).splitlines()
+    assert (code.startswith("<built-in method kernel_"), value) == (True, "21")
     assert result(step=1, times=3) == "31"
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_without_a_c_compiler_numbas_cache_is_filled_instead(
     result: Result, monkeypatch: pytest.MonkeyPatch
 ) -> None:

@@ -38,12 +38,19 @@ NEEDED_NAMES = [
 #: If numba no longer calls one of these methods of ours, its own version works in ordinary use.
 OPTIONAL_NAMES = ["get_source_stamp", "get_filename_base", "load_overload", "save_overload"]
 
-#: Prints the id, a digest of the events and the outcome of each course test, and how the
-#: kernels have run.
-COURSE_TESTS = """
-import gc, hashlib, json
-import ringscope as rs
+#: Each of these programs prints its results, and how the kernels have run.
+REPORT = """
+import gc, json
 from ringscope.support.kernel import Kernel
+
+kernels = [value for value in gc.get_objects() if type(value) is Kernel]
+codes = [code for kernel in kernels for code in kernel._by_types.values()]
+print(json.dumps([results, sorted({type(code).__name__ for code in codes})]))
+"""
+#: Its results are the id, a digest of the events and the outcome of each course test.
+COURSE_TESTS = """
+import hashlib
+import ringscope as rs
 from ringscope.support.testcases import COURSE_SCENARIOS
 
 results = []
@@ -53,9 +60,24 @@ for name in COURSE_SCENARIOS:
     with open(f"{name}/events.jsonl", "rb") as events:
         digest = hashlib.file_digest(events, "sha256").hexdigest()
     results.append([run.id, digest, run.verdict.outcome])
-kernels = [value for value in gc.get_objects() if type(value) is Kernel]
-codes = [code for kernel in kernels for code in kernel._by_types.values()]
-print(json.dumps([results, sorted({type(code).__name__ for code in codes})]))
+"""
+#: These kernels use every trick of the JIT compiler, and compile much sooner than the simulation.
+SMALL_KERNELS = """
+from ringscope.support.kernel import borrowed, kernel
+
+@kernel
+def twice(number):
+    return 2 * number
+
+@kernel
+def twice_the_last(numbers):
+    return twice(borrowed(numbers)[-1])
+"""
+SMALL_CALL = """
+import numpy as np
+from ringscope.small_kernels import twice_the_last
+
+results = [int(twice_the_last(np.arange(5)))]
 """
 BY_NUMBA = ["CPUDispatcher"]
 AS_PLAIN_PYTHON = "function"
@@ -70,8 +92,8 @@ class Outcome(NamedTuple):
     has_compiled: bool
 
 
-def run_course_tests(environment=None):
-    program = [sys.executable, "-c", COURSE_TESTS]
+def run_program(code, environment=None):
+    program = [sys.executable, "-c", code + REPORT]
     with TemporaryDirectory() as folder:
         done = subprocess.run(program, cwd=folder, env=environment, capture_output=True, text=True)
     assert done.returncode == 0, done.stderr
@@ -82,22 +104,25 @@ def run_course_tests(environment=None):
 
 @pytest.fixture(scope="module")
 def expected():
-    outcome = run_course_tests()
+    outcome = run_program(COURSE_TESTS)
     assert (len(outcome.results), outcome.notices) == (7, [])
     return outcome.results
 
 
 @pytest.fixture
 def without(tmp_path):
-    """Return the environment of a new installation, in whose `file` numba's `name` is gone."""
+    """Return the environment of a new installation, in whose `file` numba's `names` are gone."""
 
-    def install(name, file=TRICKS):
+    def install(*names, file=TRICKS):
         copy = tmp_path / "backend/ringscope"
         built = shutil.ignore_patterns("_built*", "kernels", "static", "*.pyc.*")
         shutil.copytree(PACKAGE, copy, ignore=built)
         (tmp_path / "testcases").symlink_to(TESTCASES_DIR)
-        source, count = re.subn(rf"\b{name}\b", f"{name}_gone", (copy / file).read_text("utf-8"))
-        assert count, f"{file} does not use {name}"
+        (copy / "small_kernels.py").write_text(SMALL_KERNELS)
+        source = (copy / file).read_text("utf-8")
+        for name in names:
+            source, count = re.subn(rf"\b{name}\b", f"{name}_gone", source)
+            assert count, f"{file} does not use {name}"
         (copy / file).write_text(source, "utf-8")
         environment = os.environ | {"PYTHONPATH": str(copy.parent), "XDG_CACHE_HOME": str(tmp_path)}
         environment.pop("NUMBA_CACHE_DIR", None)
@@ -110,12 +135,21 @@ def without(tmp_path):
 @pytest.mark.slow
 @pytest.mark.posix("symbolic links")
 @pytest.mark.parametrize("name", NEEDED_NAMES + OPTIONAL_NAMES)
-def test_without_a_private_name_numba_still_compiles_and_caches(name, without, expected):
+def test_without_a_private_name_numba_still_compiles_and_caches(name, without):
     environment = without(name)
-    first = run_course_tests(environment)
-    assert (first.results, first.ways) == (expected, BY_NUMBA)
+    first = run_program(SMALL_CALL, environment)
+    assert (first.results, first.ways) == ([8], BY_NUMBA)
     assert len(first.notices) == (1 if name in NEEDED_NAMES else 0), first.notices
-    assert run_course_tests(environment) == Outcome(expected, BY_NUMBA, [], has_compiled=False)
+    assert run_program(SMALL_CALL, environment) == Outcome([8], BY_NUMBA, [], has_compiled=False)
+
+
+@needs_numba
+@pytest.mark.posix("symbolic links")
+@pytest.mark.release
+def test_without_any_trick_the_course_tests_have_the_same_results(without, expected):
+    one_name_of_each_trick = "no_cpython_wrapper", "intrinsic", "FunctionCache", "Listener"
+    outcome = run_program(COURSE_TESTS, without(*one_name_of_each_trick))
+    assert (outcome.results, outcome.ways, len(outcome.notices)) == (expected, BY_NUMBA, 4)
 
 
 @needs_numba
@@ -128,7 +162,8 @@ def test_without_pycc_the_compile_command_fills_numbas_cache(without, expected):
     done = subprocess.run(command, env=environment, capture_output=True, text=True, check=True)
     [warning] = [line for line in done.stderr.splitlines() if not line.startswith("Compiling")]
     assert "pycc" in warning or "C headers" in warning
-    assert run_course_tests(environment) == Outcome(expected, BY_NUMBA, [], has_compiled=False)
+    outcome = run_program(COURSE_TESTS, environment)
+    assert outcome == Outcome(expected, BY_NUMBA, [], has_compiled=False)
 
 
 @needs_numba
@@ -137,7 +172,7 @@ def test_without_pycc_the_compile_command_fills_numbas_cache(without, expected):
 @pytest.mark.parametrize("name", ["typeof_impl", "njit"])
 @pytest.mark.release
 def test_without_a_documented_name_kernels_run_as_plain_python(name, without, expected):
-    outcome = run_course_tests(without(name, "support/kernel/compiler.py"))
+    outcome = run_program(COURSE_TESTS, without(name, file="support/kernel/compiler.py"))
     assert (outcome.results, len(outcome.notices)) == (expected, 1)
     assert AS_PLAIN_PYTHON in outcome.ways
 
