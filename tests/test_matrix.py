@@ -388,7 +388,7 @@ FEATURES = [
 ]
 
 
-#: The slow lane has each row and each column at least once. The release lane has the other cells.
+#: The slow lane has each row and each column at least once. The release lane has all cells.
 SLOW_CELLS = {
     "store": [verdict, search, live],
     "store, rules 8": [export],
@@ -402,20 +402,15 @@ SLOW_CELLS = {
 }
 
 
-def list_cells():
-    """Yield the cells row by row, because the cells of a row share a server."""
-    for row in each_host(HOSTS):
-        [host] = row.values
-        for feature in FEATURES:
-            lane = pytest.mark.slow if feature.check in SLOW_CELLS[host] else pytest.mark.release
-            name = f"{host}-{feature.check.__name__}"
-            yield pytest.param(host, feature, id=name, marks=[*row.marks, lane])
+@pytest.fixture(scope="module", params=each_host(HOSTS))
+def host(request):
+    return request.param
 
 
 @pytest.fixture(scope="module")
-def doors(request, tmp_path_factory, notebook_server):
-    peers, folder = HOSTS[request.param], tmp_path_factory.mktemp("matrix")
-    if "C++" in request.param and not any(map(shutil.which, ("g++", "clang++"))):
+def doors(host, tmp_path_factory, notebook_server):
+    peers, folder = HOSTS[host], tmp_path_factory.mktemp("matrix")
+    if "C++" in host and not any(map(shutil.which, ("g++", "clang++"))):
         pytest.skip("needs a C++ compiler")
     write_code(folder)
     for name, timeline in peers.timelines.items():
@@ -429,12 +424,24 @@ def doors(request, tmp_path_factory, notebook_server):
             yield Doors(peers, server.url)
 
 
-@pytest.mark.parametrize(("doors", "feature"), list(list_cells()), indirect=["doors"])
-def test_feature_works_on_a_host_or_is_refused_as_its_capabilities_declare(doors, feature):
+def check_cell(doors: Doors, feature: Feature) -> None:
     refused = feature.check(doors)
     assert (refused is None) == feature.is_offered(doors.run.scenario.capabilities)
     if refused:
         assert re.fullmatch(r"Error: .+", refused.stderr.splitlines()[-1])
+
+
+@pytest.mark.slow
+def test_some_features_work_on_each_host(host, doors):
+    for feature in FEATURES:
+        if feature.check in SLOW_CELLS[host]:
+            check_cell(doors, feature)
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("feature", FEATURES, ids=lambda feature: feature.check.__name__)
+def test_feature_works_on_a_host_or_is_refused_as_its_capabilities_declare(doors, feature):
+    check_cell(doors, feature)
 
 
 @pytest.mark.slow
