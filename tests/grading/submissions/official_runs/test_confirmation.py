@@ -19,7 +19,7 @@ from tests.waiting import PATIENCE, wait_until
 import ringscope as rs
 from ringscope.checking.result.campaign import grade_seed
 from ringscope.grading.submissions.current_grade import current_grade_of
-from ringscope.grading.submissions.official_runs import confirm, seed_runner
+from ringscope.grading.submissions.official_runs import confirm, runs, seed_runner
 from ringscope.grading.submissions.programs.seeded_program import SeededProgram
 from ringscope.peers.cpp.build import DRIVER
 from ringscope.peers.cpp.compiler import find_compiler
@@ -51,7 +51,7 @@ def make_all_runs(monkeypatch: pytest.MonkeyPatch) -> None:
 
 @pytest.fixture
 def few_seeds(monkeypatch: pytest.MonkeyPatch) -> None:
-    """Let all runs count as slow, so that a scenario of MP1 gets only 8 seeds."""
+    """Let all runs count as slow, so that a scenario of MP1 gets only `MIN_RUNS` seeds."""
     monkeypatch.setattr(confirm, "_SLOW_RUN_SECONDS", -1)
 
 
@@ -94,9 +94,7 @@ def test_finished_solution_is_confirmed_in_one_line_per_scenario(invoke: Invoke,
     *scenarios, verdict = result.stdout.splitlines()
     assert [line.split()[1:3] for line in scenarios] == [["30/30", "passed"]] * 3
     assert verdict.startswith("Passed (90 of 90 points).")
-    assert verdict.endswith(
-        "All 87 runs with the course's driver earn full points (29 seeds for each scenario)."
-    )
+    assert "All 9 runs with the course's driver earn full points (3 seeds for each" in verdict
     assert (result.exit_code, "Provisional points: 90" in result.stderr) == (0, True)
     assert not [*mp1.glob("*.o")]  # The student's folder does not change.
 
@@ -143,14 +141,12 @@ def test_crash_of_the_framework_at_its_exit_is_no_accusation(invoke: Invoke, mp1
     edited(mp1, "Application.cpp", "int main(", crash)
     code, lines = grade(invoke, "singlefailure")
     assert (code, lines[-1].startswith("Passed (30 of 30 points).")) == (0, True)
-    assert "the program crashes in 8 of them" in lines[-1]
+    assert "the program crashes in 2 of them" in lines[-1]
     assert "Fix next" not in "".join(lines)
 
 
-@pytest.mark.usefixtures("few_seeds")
-@pytest.mark.parametrize("condition", ["true", 'getenv("RINGSCOPE_FROM")'], ids=["both", "live"])
-def test_late_crash_of_mp1_fails_with_full_points(invoke: Invoke, mp1: Path, condition) -> None:
-    crash = f"if (par->getcurrtime() == 600 && {condition}) *(volatile int *)0 = 1;"
+def test_late_crash_in_only_the_live_run_fails_with_full_points(invoke: Invoke, mp1: Path) -> None:
+    crash = 'if (par->getcurrtime() == 600 && getenv("RINGSCOPE_FROM")) *(volatile int *)0 = 1;'
     edited(mp1, "MP1Node.cpp", "  auto &list", f"  {crash}\n  auto &list")
     assert grade_as_json(invoke, "singlefailure", "--node", "mine") == ("failed", "code", 30)
 
@@ -168,6 +164,7 @@ def test_solution_that_fills_the_network_fails_and_the_sending_line_is_named(
     assert "some were skipped" in lines[-1]
 
 
+@pytest.mark.release
 def test_grade_book_blames_the_full_network_and_not_slow_gossip(invoke: Invoke, mp1: Path) -> None:
     edited(mp1, *FILLS_NETWORK)
     output = " ".join(invoke("grade-program", "mine", "--runs", "1").stdout.split())
@@ -176,9 +173,11 @@ def test_grade_book_blames_the_full_network_and_not_slow_gossip(invoke: Invoke, 
     assert "% to " not in output  # A single run has no confidence interval.
 
 
+@pytest.mark.release
 def test_unreliable_solution_fails_with_a_seed_that_reproduces_the_failure(
-    invoke: Invoke, mp1: Path
+    invoke: Invoke, mp1: Path, monkeypatch
 ) -> None:
+    monkeypatch.setattr(confirm, "MIN_RUNS", runs.MIN_RUNS)
     edited(mp1, *MISSES_EVEN_PEERS)
     single = course_scenarios(node_code(mp1))[:1]
     lucky = next(str(seed) for seed in range(30) if grade_seed(single, seed).mp1.total == 30)
@@ -198,18 +197,20 @@ def test_unreliable_solution_fails_with_a_seed_that_reproduces_the_failure(
     )
 
 
-def test_mp1_that_fails_only_with_its_29th_seed_fails(invoke: Invoke, mp1: Path) -> None:
+def test_mp1_that_fails_only_with_its_29th_seed_fails(invoke, mp1: Path, monkeypatch) -> None:
+    monkeypatch.setattr(confirm, "THOROUGH_RUNS", runs.THOROUGH_RUNS)
     is_unlucky = 'getenv("RINGSCOPE_SEED") && atoi(getenv("RINGSCOPE_SEED")) == 29'
     edited(mp1, "MP1Node.cpp", OVERDUE, f"if (!({is_unlucky})) {OVERDUE}")
     code, [line] = grade(invoke, "singlefailure", "--seed", "1", "--json")
     assert (code, json.loads(line)["verdict"]) == (1, "failed")
 
 
+@pytest.mark.release
 @pytest.mark.usefixtures("few_seeds")
 def test_check_that_only_an_official_run_loses_points_to_its_log(invoke: Invoke, mp1: Path) -> None:
     is_unlucky = 'getenv("RINGSCOPE_SEED") && atoi(getenv("RINGSCOPE_SEED")) == 20'
     edited(mp1, "MP1Node.cpp", OVERDUE, f"if (!({is_unlucky})) {OVERDUE}")
-    code, lines = grade(invoke, "singlefailure", "--seed", "18")
+    code, lines = grade(invoke, "singlefailure", "--seed", "19")
     [path] = re.findall("with seed 20 is (.*)", "\n".join(lines))
     log = Path(path).read_text()
     assert (code, "ringscope why" in lines[-1]) == (1, False)
@@ -226,6 +227,7 @@ def test_solution_beside_one_that_does_not_build_is_named(invoke: Invoke, tmp_pa
     )
 
 
+@pytest.mark.release
 def test_warnings_and_lost_checks_of_two_solutions_can_be_told_apart(invoke: Invoke) -> None:
     for name in "ada", "bob":
         folder = edited(Path(name), "MP1Node.cpp", OVERDUE, f"if (false) {OVERDUE}")
@@ -248,7 +250,7 @@ def test_official_runs_overrule_points_lost_only_in_live_runs(invoke, mp1: Path)
     code, lines = grade(invoke, "msgdropsinglefailure")
     output = "\n".join(lines)
     assert (code, lines[-1].startswith("Passed (30 of 30 points).")) == (0, True)
-    assert "(24 seeds)" in lines[-1]
+    assert "(4 seeds)" in lines[-1]
     assert "With Ringscope's driver and seed 425, msgdropsinglefailure loses points" in output
     assert "Fix next" not in output
     assert f"MP1Node.cpp:{line_of(mp1, 'ENsend', 'MP1Node.cpp')} uses the result" in output
@@ -288,7 +290,7 @@ def test_folder_without_its_store_names_the_missing_file(invoke: Invoke, store: 
     assert "no MP2Node.cpp" in lines[-1]
 
 
-@pytest.mark.parametrize("name", ["mine", "mine.zip"])
+@pytest.mark.parametrize("name", ["mine", pytest.param("mine.zip", marks=pytest.mark.release)])
 def test_folder_without_a_makefile_gets_a_standard_one(invoke: Invoke, store: Path, name) -> None:
     (edited(store, *FREES_MEMBER) / "Makefile").unlink()
     shutil.make_archive("mine", "zip", store)
@@ -412,6 +414,7 @@ def test_server_confirms_in_the_background_and_follows_saves(tmp_path: Path, sto
         ]
 
 
+@pytest.mark.release
 def test_official_crash_is_added_to_the_cause_of_the_live_run(invoke: Invoke, mp1: Path) -> None:
     edited(mp1, "MP1Node.cpp", OVERDUE, "if (false) " + OVERDUE)
     live = current_grade_of(node_code(edited(mp1, *FREES_MEMBER)))

@@ -14,6 +14,7 @@ def read(url):
     return requests.get(url, timeout=PATIENCE).json()
 
 
+@pytest.mark.release
 def test_a_served_folder_is_confirmed(tmp_path):
     live = rs.serve("singlefailure", node=mp1_with_framework(tmp_path / "mine"), paused=True)
     root, _, run = live.url.partition("/runs/")

@@ -169,6 +169,11 @@ def assert_blames(current_grade: Standing, folder: Path, text: str) -> None:
 
 
 @pytest.fixture
+def shorten_lists_of_seeds() -> None:
+    """Keep all seeds here, because a memory error may cost points in only some runs."""
+
+
+@pytest.fixture
 def no_valgrind(monkeypatch: pytest.MonkeyPatch) -> None:
     which = shutil.which
 
@@ -198,6 +203,7 @@ def test_memory_error_that_costs_points_leads_without_valgrind(
     assert_blames(confirmed(folder, scenario), folder, line)
 
 
+@pytest.mark.release
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("valgrind"), reason="needs valgrind")
 def test_valgrind_names_the_unset_value_that_decides_a_check(tmp_path: Path) -> None:
@@ -226,6 +232,7 @@ def test_unset_value_in_the_store_does_not_displace_advice_on_mp1(tmp_path: Path
     assert current_grade.warnings[0].place == f"{MP1}:{line_of(folder, 'may_join', MP1)}"
 
 
+@pytest.mark.release
 @pytest.mark.slow
 @pytest.mark.usefixtures("no_valgrind")
 def test_unset_value_without_a_known_line_keeps_the_advice(tmp_path: Path) -> None:
@@ -233,6 +240,7 @@ def test_unset_value_without_a_known_line_keeps_the_advice(tmp_path: Path) -> No
     assert (cause.id, "valgrind" in cause.finding) == ("quorum-ignored", True)
 
 
+@pytest.mark.release
 @pytest.mark.slow
 def test_harmless_memory_errors_do_not_displace_a_logic_bug(tmp_path: Path) -> None:
     harmless_copy = MP2, "  string head", "  long wide;\n  memcpy(&wide, &id, 8);\n  string head"

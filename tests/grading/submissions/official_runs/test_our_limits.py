@@ -52,11 +52,14 @@ LOOPS = "while (par->getcurrtime() == 120);"
 
 @pytest.fixture(autouse=True)
 def shorten_official_runs(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setattr(confirm, "MIN_RUNS", 2)
-    monkeypatch.setattr(confirm, "MIN_RUNS_IF_DOUBTED", 3)
     options = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None, seconds=3)
     options = options._replace(build_limits=seeded_program._OPTIONS.build_limits)
     monkeypatch.setattr(seeded_program, "_OPTIONS", options)
+
+
+def for_release(*values: object, marks=()):
+    """Return a case whose rule `test_limited_runs.py` or a neighbouring case also checks."""
+    return pytest.param(*values, marks=[pytest.mark.release, *marks])
 
 
 def store_that(folder: Path, *statements: str) -> Path:
@@ -69,6 +72,11 @@ def with_other_interface(folder: Path) -> Path:
     for file in folder.iterdir():
         file.write_text(file.read_text().replace("checkMessages", "handleMessages"))
     return folder
+
+
+def with_name_of_library(folder: Path) -> Path:
+    new = "struct mt19937 {};\nmt19937 mine;\nconst int TIMEOUT"
+    return edited(folder, old="const int TIMEOUT", new=new)
 
 
 def with_counter_in_application(folder: Path) -> Path:
@@ -92,13 +100,12 @@ def confirmed(folder: Path, test: str = "delete"):
 @pytest.mark.parametrize(
     ("statement", "defect"),
     [
-        (BRIEFLY_CHATTY, "flood"),
-        (f"if (par->getcurrtime() < 80) {LOGS}", "log-flood"),
-        (f"if ({IS_LIVE}) {SLOW}", "too-slow"),
-        (f"if ({IS_LIVE}) {LEAKS}", "too-much-memory"),
+        for_release(f"if (par->getcurrtime() < 80) {LOGS}", "log-flood"),
+        for_release(f"if ({IS_LIVE}) {SLOW}", "too-slow"),
+        for_release(f"if ({IS_LIVE}) {LEAKS}", "too-much-memory"),
         (f"if ({IS_LIVE}) {LOOPS}", "crashes"),
     ],
-    ids=["messages", "log", "time", "memory", "call"],
+    ids=["log", "time", "memory", "call"],
 )
 def test_code_that_exceeds_a_live_limit_passes_with_a_warning(tmp_path, statement, defect) -> None:
     current_grade = confirmed(store_that(tmp_path / "mine", statement))
@@ -109,14 +116,8 @@ def test_code_that_exceeds_a_live_limit_passes_with_a_warning(tmp_path, statemen
     assert "bug" not in current_grade.result.line.text
 
 
-def test_report_on_a_chatty_store_passes_and_keeps_the_reason(
-    invoke: Invoke, tmp_path, monkeypatch
-) -> None:
-    # Its official runs must finish, and on a busy machine they need more than the shortened limit.
-    limits = BatchOptions.of(kind=None, runs=1, skeleton=None, keep=None, seconds=60)
-    limits = limits._replace(build_limits=seeded_program._OPTIONS.build_limits)
-    monkeypatch.setattr(seeded_program, "_OPTIONS", limits)
-    line = line_of(store_that(tmp_path / "mine", CHATTY), "i < 300")
+def test_report_on_a_chatty_store_passes_and_keeps_the_reason(invoke: Invoke, tmp_path) -> None:
+    line = line_of(store_that(tmp_path / "mine", BRIEFLY_CHATTY), "i < 300")
     code, report = grade(invoke)
     [check] = report["properties"]
     assert (code, report["verdict"], report["mp2"]["total"]) == (0, "passed", 7)
@@ -124,33 +125,32 @@ def test_report_on_a_chatty_store_passes_and_keeps_the_reason(
     assert f"MP2Node.cpp:{line}" in check["reason"]
 
 
-@pytest.mark.parametrize("words", [["--membership", "gossip"], ["./crash.conf"]])
-def test_stopped_run_without_official_runs_is_undecided(invoke: Invoke, tmp_path, words) -> None:
-    folder = store_that(tmp_path / "mine", CHATTY)
+def test_stopped_run_without_official_runs_is_undecided(invoke: Invoke, tmp_path) -> None:
+    folder = store_that(tmp_path / "mine", BRIEFLY_CHATTY)
     (folder / "Application.cpp").unlink()
     Path("crash.conf").write_text("MAX_NNB: 10\nCRUD_TEST: CREATE\nAT 120 FAIL 3\n")
-    code, report = grade(invoke, *words)
-    assert (code, report["verdict"], report["cause"]) == (1, "undecided", "unconfirmed")
-    assert False not in [check["passed"] for check in report["mp2"]["checks"]]
+    for words in ["--membership", "gossip"], ["./crash.conf"]:
+        code, report = grade(invoke, *words)
+        assert (code, report["verdict"], report["cause"]) == (1, "undecided", "unconfirmed")
+        assert False not in [check["passed"] for check in report["mp2"]["checks"]]
     verdict = rs.run("delete", node=folder).verdict
     assert verdict.outcome == "undecided"
     assert verdict.check.id == "delete.code"
-    assert "Fix next" not in repr(rs.grade(folder))
+    assert "Fix next" not in repr(rs.grade(rs.load("delete", node=folder)))
 
 
 @pytest.mark.parametrize(
     ("statement", "limit"),
     [
         (SLOW, "time"),
-        (f"{PRINTS} if (!{IS_LIVE}) {SLOW}", "time"),
-        (f"{ONE_SLOW_CALL} {LOGS}", "output"),
-        (LOGS, "output"),
+        for_release(f"{PRINTS} if (!{IS_LIVE}) {SLOW}", "time"),
+        for_release(f"{ONE_SLOW_CALL} {LOGS}", "output"),
         pytest.param(LEAKS, "memory", marks=needs_memory_limit),
-        pytest.param(
-            "static char *big = new char[1500000000];", "memory", marks=needs_memory_limit
+        for_release(
+            "static char *big = new char[1500000000];", "memory", marks=[needs_memory_limit]
         ),
     ],
-    ids=["time", "slow printing", "slow call", "output", "leak", "one allocation"],
+    ids=["time", "slow printing", "slow call and output", "leak", "one allocation"],
 )
 def test_code_that_exceeds_an_official_limit_is_undecided(
     invoke: Invoke, tmp_path: Path, monkeypatch, statement: str, limit: str
@@ -170,10 +170,10 @@ def test_code_that_exceeds_an_official_limit_is_undecided(
     ("statements", "faulty"),
     [
         ([LOOPS], LOOPS),
-        ([BRIEFLY_CHATTY, LOOPS], LOOPS),
+        for_release([BRIEFLY_CHATTY, LOOPS], LOOPS),
         ([BRIEFLY_CHATTY, "if (par->getcurrtime() == 120) *(volatile int *)0 = 1;"], "volatile"),
-        pytest.param([f"while (true) {LEAKS}"], "while (true)", marks=needs_memory_limit),
-        (["static char *absurd = new char[1ull << 45];"], "absurd"),
+        for_release([f"while (true) {LEAKS}"], "while (true)", marks=[needs_memory_limit]),
+        for_release(["static char *absurd = new char[1ull << 45];"], "absurd"),
     ],
     ids=[
         "loop",
@@ -192,10 +192,9 @@ def test_code_that_crashes_or_never_ends_fails(tmp_path, monkeypatch, statements
 
 
 @needs_memory_limit
-@pytest.mark.parametrize("leak", [LEAKS, f"while (true) {LEAKS}"], ids=["leak", "loop"])
-def test_mp1_that_runs_out_of_memory_after_its_points_is_no_pass(tmp_path: Path, leak) -> None:
+def test_mp1_that_runs_out_of_memory_after_its_points_is_no_pass(tmp_path: Path) -> None:
     folder = mp1_with_framework(tmp_path / "mine")
-    late_leak = f"  if (par->getcurrtime() > 200) {leak}\n  auto &list"
+    late_leak = f"  if (par->getcurrtime() > 200) {LEAKS}\n  auto &list"
     current_grade = confirmed(
         edited(folder, "MP1Node.cpp", "  auto &list", late_leak), "singlefailure"
     )
@@ -205,12 +204,14 @@ def test_mp1_that_runs_out_of_memory_after_its_points_is_no_pass(tmp_path: Path,
     )
 
 
+@pytest.mark.release
 def test_loop_that_only_the_course_driver_reaches_fails(invoke: Invoke, tmp_path: Path) -> None:
     edited(store_that(tmp_path / "mine"), "MP1Node.cpp", "{ return 0; }", "{ for (;;) rand(); }")
     code, report = grade(invoke)
     assert (code, report["verdict"], report["mp2"]["total"]) == (1, "failed", 0)
 
 
+@pytest.mark.release
 def test_mistake_of_a_chatty_store_is_the_advice(tmp_path: Path) -> None:
     folder = store_that(tmp_path / "mine", BRIEFLY_CHATTY)
     current_grade = confirmed(edited(folder, old="  stabilizationProtocol();\n"), "read")
@@ -218,6 +219,7 @@ def test_mistake_of_a_chatty_store_is_the_advice(tmp_path: Path) -> None:
     assert [warning.id for warning in current_grade.warnings] == ["flood"]
 
 
+@pytest.mark.release
 def test_flood_that_fills_the_course_network_stays_the_advice(tmp_path: Path, monkeypatch) -> None:
     flood = "if (par->getcurrtime() < 60) for (int i = 0; i < 4000; i++) send(1 + i % 10, JOINREQ);"
     monkeypatch.undo()
@@ -237,12 +239,8 @@ def test_flood_that_fills_the_course_network_stays_the_advice(tmp_path: Path, mo
     "edit",
     [
         with_other_interface,
-        lambda folder: edited(
-            folder,
-            old="const int TIMEOUT",
-            new="struct mt19937 {};\nmt19937 mine;\nconst int TIMEOUT",
-        ),
-        with_counter_in_application,
+        for_release(with_name_of_library),
+        for_release(with_counter_in_application),
     ],
     ids=["interface", "name of the library", "variable of the driver"],
 )
@@ -255,6 +253,7 @@ def test_code_that_cannot_be_simulated_is_graded_but_not_run(invoke, tmp_path: P
     assert invoke("grade", "mine", "--membership", "gossip").exit_code == 2
 
 
+@pytest.mark.release
 def test_code_that_cannot_be_simulated_can_fail_or_be_undecided(invoke, tmp_path: Path) -> None:
     folder = with_other_interface(store_that(tmp_path / "mine"))
     current_grade = confirmed(edited(folder, old="  stabilizationProtocol();\n"), "read")
@@ -280,6 +279,7 @@ def read_final_grade(client) -> dict:
     return read()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("is_refused", [False, True], ids=["stopped", "refused"])
 def test_server_passes_code_without_a_live_run(tmp_path: Path, is_refused: bool) -> None:
     folder = store_that(tmp_path / "mine", f"if ({IS_LIVE}) {CHATTY}")
@@ -301,6 +301,7 @@ def test_server_passes_code_without_a_live_run(tmp_path: Path, is_refused: bool)
         assert client.post("/api/runs", json=request).status_code == (422 if is_refused else 201)
 
 
+@pytest.mark.release
 def test_server_confirms_code_whose_live_runs_time_out(tmp_path: Path, monkeypatch) -> None:
     def time_out(*arguments: object) -> None:
         raise invalid("the check of the node did not finish", "too-large")

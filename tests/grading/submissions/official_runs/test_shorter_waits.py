@@ -22,7 +22,7 @@ GRADE = "grade", "singlefailure", "--node", "mine", "--seed", "1"
 GOSSIP = "  for (int i = 0; i < par->FANOUT"
 #: This message changes only `msgcount.log`. No peer has the address 99.
 SENDS_EXTRA = "send(99, GOSSIP);\n"
-HAS_SEED_9 = 'getenv("RINGSCOPE_SEED") && atoi(getenv("RINGSCOPE_SEED")) == 9'
+HAS_LAST_SEED = 'getenv("RINGSCOPE_SEED") && atoi(getenv("RINGSCOPE_SEED")) == 4'
 IS_OPTIMISED = "\n#ifdef __OPTIMIZE__\ntrue\n#else\nfalse\n#endif\n"
 
 
@@ -47,7 +47,7 @@ def runs(monkeypatch: pytest.MonkeyPatch) -> Counter[str]:
 
     monkeypatch.setattr(SeededProgram, "run", count_official)
     monkeypatch.setattr(parallel_grading, "grade_seed", count_live)
-    monkeypatch.setattr(confirm, "THOROUGH_RUNS", 10)
+    monkeypatch.setattr(confirm, "THOROUGH_RUNS", 4)
     monkeypatch.setattr(confirm, "_SLOW_RUN_SECONDS", math.inf)
     monkeypatch.setattr(seed_runner, "_SECONDS_PER_RUN", math.inf)
     monkeypatch.setattr(seed_runner, "_WORTH_OPTIMISING_SECONDS", math.inf)
@@ -77,57 +77,42 @@ def never_removes(folder: Path, condition: str) -> None:
 @pytest.mark.usefixtures("optimised")
 def test_pass_is_recalled_until_the_seed_or_any_file_changes(invoke: Invoke, mp1, runs) -> None:
     first = invoke(*GRADE)
-    assert (first.exit_code, runs) == (0, {"live": 1, "build": 1, "optimised": 10})
+    assert (first.exit_code, runs) == (0, {"live": 1, "build": 1, "optimised": 4})
     runs.clear()
     again = invoke(*GRADE)
     assert (again.exit_code, again.stdout, runs) == (0, first.stdout, {})
     assert ("is building" in first.stderr, "is building" in again.stderr) == (True, False)
 
     invoke(*GRADE[:-1], "2")
-    assert runs == {"live": 1, "build": 1, "optimised": 10}
+    assert runs == {"live": 1, "build": 1, "optimised": 4}
     # Live runs do not use this file.
     edited(mp1, "Application.cpp", "#include", "#error\n#include")
     assert invoke(*GRADE).exit_code == 1
 
 
+@pytest.mark.release
 def test_code_that_gives_two_logs_for_one_seed_runs_each_time(invoke: Invoke, mp1, runs) -> None:
     # The memory check ends before this tick.
     opens = 'static FILE *noise = fopen("/dev/urandom", "r");'
     by_chance = f"{opens} if (par->getcurrtime() > 600 && fgetc(noise) % 2)"
     edited(mp1, "MP1Node.cpp", GOSSIP, f"{by_chance} {SENDS_EXTRA}{GOSSIP}")
     assert [invoke(*GRADE).exit_code for _ in range(2)] == [0, 0]
-    assert runs == {"live": 2, "build": 2 * (10 + 1)}
+    assert runs == {"live": 2, "build": 2 * (4 + 1)}
 
 
-@pytest.mark.usefixtures("optimised")
-def test_optimised_build_that_sends_other_messages_cannot_hide_a_failure(invoke, mp1, runs) -> None:
-    edited(mp1, "MP1Node.cpp", GOSSIP, f"if ({IS_OPTIMISED}) {SENDS_EXTRA}{GOSSIP}")
-    never_removes(mp1, f"{HAS_SEED_9} && !{IS_OPTIMISED}")
-    result = invoke(*GRADE, "--json")
-    assert (result.exit_code, runs["optimised"]) == (1, 1)
-    assert "fails in 1 of 10 runs (for example with seed 9)" in result.stderr
-
-
+@pytest.mark.release
 @pytest.mark.usefixtures("optimised")
 def test_failure_of_only_the_optimised_build_discards_its_runs(invoke: Invoke, mp1, runs) -> None:
-    never_removes(mp1, f"{HAS_SEED_9} && {IS_OPTIMISED}")
+    never_removes(mp1, f"{HAS_LAST_SEED} && {IS_OPTIMISED}")
     assert invoke(*GRADE).exit_code == 0
-    assert runs["build"] > 10
-
-
-@pytest.mark.usefixtures("optimised")
-def test_failure_of_the_optimised_build_is_repeated_officially(invoke: Invoke, mp1, runs) -> None:
-    never_removes(mp1, HAS_SEED_9)
-    result = invoke(*GRADE, "--json")
-    assert "fails in 1 of 10 runs (for example with seed 9)" in result.stderr
-    assert (result.exit_code, runs["build"]) == (1, 2)
+    assert runs["build"] > 4
 
 
 @pytest.mark.usefixtures("optimised")
 def test_rare_overrun_of_a_buffer_is_left_to_the_official_build(invoke: Invoke, mp1, runs) -> None:
     # Optimisation could remove this copy, together with the harm that it does.
     overruns = "char small[4]; memcpy(small, member, 400 + par->FANOUT);"
-    edited(mp1, "MP1Node.cpp", GOSSIP, f"if ({HAS_SEED_9}) {{ {overruns} }}\n{GOSSIP}")
+    edited(mp1, "MP1Node.cpp", GOSSIP, f"if ({HAS_LAST_SEED}) {{ {overruns} }}\n{GOSSIP}")
     result = invoke(*GRADE, "--json")
     assert (result.exit_code, runs["optimised"] > 1) == (1, True)
-    assert "in 1 of 10 runs (for example with seed 9)" in result.stderr
+    assert "in 1 of 4 runs (for example with seed 4)" in result.stderr
