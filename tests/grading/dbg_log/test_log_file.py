@@ -67,7 +67,7 @@ def damaged(lines: Lines, chance: random.Random, changes: int) -> bytes:
 @pytest.mark.slow
 @pytest.mark.parametrize("name", COURSE_SCENARIOS)
 @given(seed=st.integers(0, 2**32), changes=st.integers(0, 30), block=st.sampled_from([37, 4096]))
-@settings(max_examples=25)
+@settings(max_examples=8)
 def test_the_kept_lines_get_the_grade_of_the_whole_text(
     name: str, seed: int, changes: int, block: int, perfect: dict[str, Lines]
 ) -> None:

@@ -39,8 +39,10 @@ def test_advice_leads_step_by_step_from_the_detector_skeleton(tmp_path):
     assert not any(re.search("logNode|nodeLoop|JOINRE", cause.text) for cause, _ in steps)
 
 
-def test_advice_names_the_line_of_an_exception(tmp_path):
-    cause, line = advice(tmp_path, SENDS + "        self.members[sender] += 1\n")
+def test_advice_names_the_line_of_an_exception_and_prints_nothing(tmp_path, capsys):
+    mistake = "        print('heard')\n        self.members[sender] += 1\n"
+    cause, line = advice(tmp_path, SENDS + mistake)
+    assert capsys.readouterr() == ("", "")
     assert (cause.kind, line) == ("crash", "self.members[sender] += 1")
 
 
@@ -58,7 +60,10 @@ def test_advice_for_a_store_without_delete_names_the_missing_method(tmp_path):
 
 @pytest.mark.parametrize(("old", "new", "link", "line"), [
     ("self.store[key] = value", "pass", "stored", "def on_request"),
-    ("self.store.setdefault(key, value)", "pass", "stored", "def members_changed"),
+    pytest.param(
+        "self.store.setdefault(key, value)", "pass", "stored", "def members_changed",
+        marks=pytest.mark.release,
+    ),
     ('self.send(sender, "answer"', 'self.send(self.id, "answer"', "answered", "self.send(self.id"),
 ])  # fmt: skip
 def test_advice_names_the_step_and_line_at_which_a_store_operation_fails(
@@ -74,11 +79,6 @@ def test_grade_command_begins_with_the_advice(tmp_path, monkeypatch):
     output = CliRunner().invoke(main, ["grade", "mine.py"]).stdout
     assert any(line.startswith("First step") for line in output.splitlines()[:2])
     assert "singlefailure 0/30" in " ".join(output.split())
-
-
-def test_the_runs_for_the_advice_print_nothing(tmp_path, capsys):
-    advice(tmp_path, SENDS + "        print('heard')\n")
-    assert capsys.readouterr() == ("", "")
 
 
 def test_why_command_gives_the_same_advice_as_the_current_grade(tmp_path):

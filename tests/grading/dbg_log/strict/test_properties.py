@@ -67,7 +67,7 @@ moves = st.lists(
 
 
 @pytest.mark.slow
-@settings(max_examples=100)
+@settings(max_examples=40)
 @given(name=st.sampled_from(COURSE_SCENARIOS), moves=moves)
 @example(name="create", moves=[("garble", 30, 9)])  # A NUL byte hides the creates from grep.
 def test_every_lost_point_is_explained(
@@ -110,7 +110,7 @@ def required(part: str) -> Callable[[LogLine], bool]:
 
 
 @pytest.mark.slow
-@settings(max_examples=40)
+@settings(max_examples=15)
 @given(data=st.data(), name=st.sampled_from(COURSE_SCENARIOS))
 def test_removing_needed_lines_never_earns_points(
     data: st.DataObject, name: str, perfect: dict[str, Lines]

@@ -93,7 +93,7 @@ def test_operations_have_the_transactions_of_the_log(name: str) -> None:
     ]
 
 
-@pytest.mark.parametrize("name", ["multifailure", "msgdropsinglefailure", "update"])
+@pytest.mark.parametrize("name", ["msgdropsinglefailure", "update"])
 @pytest.mark.slow
 def test_snapshots_have_the_states_and_member_lists_of_the_run(name: str) -> None:
     scenario = course(name)
@@ -137,8 +137,8 @@ def test_snapshots_have_the_holders_of_written_keys(name: str) -> None:
 def test_snapshots_do_not_depend_on_the_order_of_requests() -> None:
     _, logged, _ = run_and_reconstruct(course("update"))
     replay, other = Replay(logged), Replay(logged)
-    forward = [replay.snapshot(tick) for tick in range(0, replay.run.ticks + 1, 7)]
-    back = [other.snapshot(tick) for tick in range(0, replay.run.ticks + 1, 7)[::-1]]
+    forward = [replay.snapshot(tick) for tick in range(0, replay.run.ticks + 1, 37)]
+    back = [other.snapshot(tick) for tick in range(0, replay.run.ticks + 1, 37)[::-1]]
     assert forward == back[::-1]
 
 

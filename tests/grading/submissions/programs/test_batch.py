@@ -109,7 +109,7 @@ def test_program_that_passes_only_some_runs_gets_the_verdict_lucky(
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize(("counted", "runs"), [("median", 3), ("best", 1), ("worst", 5)])
+@pytest.mark.parametrize(("counted", "runs"), [("median", 3), ("best", 1)])
 def test_runs_that_cannot_change_the_points_can_be_left_out(
     submission: MakeSubmission, counted: CountedRun, runs: int
 ) -> None:

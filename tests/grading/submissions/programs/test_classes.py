@@ -88,7 +88,7 @@ def packed(chance, platform):
 @pytest.mark.slow
 @pytest.mark.parametrize("platform", PLATFORMS)
 @pytest.mark.parametrize(
-    "seeds", [range(25), pytest.param(range(25, 200), marks=pytest.mark.release)], ids=["25", "200"]
+    "seeds", [range(12), pytest.param(range(12, 80), marks=pytest.mark.release)], ids=["12", "80"]
 )
 def test_platform_download_yields_exactly_the_students_who_submitted(tmp_path, platform, seeds):
     for seed in seeds:

@@ -133,6 +133,7 @@ int main(int, char **words) { words[1][10] == 'h' ? by_helper() : of_vector(); }
 
 @pytest.mark.slow
 @pytest.mark.skipif(not shutil.which("g++"), reason="g++ is not installed")
+@pytest.mark.parametrize("sandboxes", ["by limits only"], indirect=True)
 def test_sanitizer_names_the_erase_inside_a_loop(sandboxes: Sandboxes, tmp_path: Path) -> None:
     (sources := tmp_path / "sources").mkdir()
     (sources / "Makefile").write_text("all:\n\tg++ -o Application MP1Node.cpp\nclean:\n")

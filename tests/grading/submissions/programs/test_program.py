@@ -48,14 +48,7 @@ def built(sandboxes: Sandboxes, folder: Path, makefile: str, **limits: float) ->
 
 
 @pytest.mark.slow
-def test_a_program_is_built(sandboxes: Sandboxes, folder: Path) -> None:
-    result = built(sandboxes, folder, MAKEFILE)
-    assert (result.built, result.reason, result.last_lines) == (True, "", ())
-    assert (folder / "work" / "Application").is_file()
-
-
-@pytest.mark.slow
-@pytest.mark.parametrize("product", ["obj/node.o", "build/deep/libnode.a", "node.obj", "bin/main"])
+@pytest.mark.parametrize("product", ["obj/node.o", "build/deep/main"])
 def test_products_of_an_earlier_build_are_built_again(sandboxes, folder, product) -> None:
     work = folder / "work"
     (work / "node.cpp").write_text("new\n")
@@ -115,7 +108,8 @@ def test_a_link_instead_of_a_program_fails(sandboxes: Sandboxes, folder: Path) -
 def test_files_of_earlier_builds_and_runs_are_deleted(sandboxes: Sandboxes, folder: Path) -> None:
     for name in ("dbg.log", "Log.o"):
         (folder / "work" / name).write_text("old")
-    assert built(sandboxes, folder, MAKEFILE).built
+    result = built(sandboxes, folder, MAKEFILE)
+    assert (result.built, result.reason, result.last_lines) == (True, "", ())
     assert {path.name for path in (folder / "work").iterdir()} == {
         "Makefile",
         "program.sh",

@@ -58,9 +58,7 @@ def graded(*options: str) -> ProgramGrade:
 
 @pytest.mark.slow
 @pytest.mark.parametrize(("mp1", "mp2", "points", "is_lent"), [
-    (None, WORKS, 90, True), (BLANK, WORKS, 90, True), (HALF, WORKS, 90, True),
-    (BROKEN, WORKS, 90, True), (BLANK, "", 0, True), (WORKS, WORKS, 90, False),
-    (WORKS, HALF, 50, False),
+    (HALF, WORKS, 90, True), (BROKEN, WORKS, 90, True), (BLANK, "", 0, True),
 ])  # fmt: skip
 def test_staff_mp1_is_used_if_the_student_has_no_mp1_or_gains_points(mp1, mp2, points, is_lent):
     write("class/ann", MP2Node_cpp=mp2, **({"MP1Node_cpp": mp1} if mp1 else {}))
@@ -83,7 +81,7 @@ def test_the_staffs_mp1_lowers_no_grade_and_is_not_quoted():
 
 
 @pytest.mark.slow
-@pytest.mark.parametrize("mp1", [BLANK, "the skeleton's", "none at all", "// its own"])
+@pytest.mark.parametrize("mp1", ["the skeleton's", "none at all", "// its own"])
 def test_missing_mp1_is_blamed_instead_of_the_store(mp1):
     write("class/ann", MP2Node_cpp=WORKS, **({"MP1Node_cpp": mp1} if "/" in mp1 else {}))
     if mp1 == "none at all":

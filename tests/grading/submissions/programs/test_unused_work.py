@@ -86,8 +86,15 @@ def own_work_of(grade):
     return {Path(use.path).name for use in grade.files if use.is_own_work}
 
 
-@pytest.mark.parametrize("name", SOLUTION)
-@pytest.mark.parametrize("has_skeleton", [True, False])
+@pytest.mark.parametrize(
+    ("name", "has_skeleton"),
+    [
+        ("MP2Node.cpp", True),
+        pytest.param("MP1Node.cpp", False, marks=pytest.mark.release),
+        pytest.param("MP2Node.h", False, marks=pytest.mark.release),
+        pytest.param("Ring.h", True, marks=pytest.mark.release),
+    ],
+)
 def test_renaming_or_moving_a_source_never_gives_a_lower_certain_grade(grade, name, has_skeleton):
     locations = (
         f"mp2/{name.replace('.', ' (1).')}", f"mp2/{name}.txt", "mp2/answer", f"mp2/src/{name}",
@@ -103,23 +110,15 @@ def test_renaming_or_moving_a_source_never_gives_a_lower_certain_grade(grade, na
     assert points_of(book) == [90, *[None] * len(moved)]
 
 
-@pytest.mark.parametrize(("extra", "points", "own_work"), [
-    ({"README.md": "My store", "submit.py": "import os\n"}, 3, set()),
-    (under("copy", WEAK) | under("template", STARTER), 3, set()),
-    ({"mp1/MP1Node.cpp": "void MP1Node::nodeLoopOps() { older(); }"}, 3, set()),
-    ({"mp2-regen-data/mp2/MP2Node.cpp": "// another edition"}, 3, set()),
-    ({"old/MP2Node.cpp": SOLUTION["MP2Node.cpp"]}, None, {"MP2Node.cpp"}),
-    ({"Log.h": "class Log { int mine; };"}, 3, {"Log.h"}),
-    (under("backup", STARTER | {"MP2Node.h": "class MP2Node { int newer; };"}), 3, set()),
-    ({"scratch.cpp": "int main() {}"}, 3, {"scratch.cpp"}),
-    ({"store.py": NODE}, 3, {"store.py"}),
-    ({"final.cpp": SOLUTION["MP2Node.cpp"]}, None, {"final.cpp"}),
-    (SOLUTION | {"old.cpp": WEAK["MP2Node.cpp"]}, 90, {"old.cpp"}),
-])  # fmt: skip
-def test_only_a_rival_solution_puts_lost_points_in_doubt(grade, extra, points, own_work):
-    book = grade(WEAK | extra)
-    assert (points_of(book), own_work_of(book.grades[0])) == ([points], own_work)
-    assert len(book.grades[0].files) == len(WEAK | extra)
+def test_only_a_rival_solution_puts_lost_points_in_doubt(grade):
+    harmless = {"README.md": "My store", "submit.py": "import os\n", "scratch.cpp": "int main() {}"}
+    harmless |= under("copy", WEAK) | under("template", STARTER)
+    harmless["mp2-regen-data/mp2/MP2Node.cpp"] = "// another edition"
+    students = WEAK | harmless, WEAK | {"old/MP2Node.cpp": SOLUTION["MP2Node.cpp"]}
+    book = grade(*students)
+    assert points_of(book) == [3, None]
+    assert [own_work_of(graded) for graded in book.grades] == [{"scratch.cpp"}, {"MP2Node.cpp"}]
+    assert [len(graded.files) for graded in book.grades] == [len(files) for files in students]
 
 
 def test_files_outside_the_program_are_listed_even_if_its_runs_are_cached(grade):
@@ -160,10 +159,10 @@ def test_a_node_that_beats_the_students_cpp_counts_only_if_staff_allow_it(grade,
     assert points_of(grade(*students, has_skeleton=False, language="any")) == [90, 90, 3]
 
 
-@pytest.mark.parametrize("location", ["ring (1).py", "ring.py.txt", "lib/more/ring.py"])
-def test_a_node_that_misses_a_misplaced_module_is_in_doubt(grade, location):
-    book = grade({"store.py": f"import ring\n{NODE}", location: "SIZE = 512\n"}, has_skeleton=False)
-    assert (points_of(book), own_work_of(book.grades[0])) == ([None], {Path(location).name})
+def test_a_node_that_misses_a_misplaced_module_is_in_doubt(grade):
+    files = {"store.py": f"import ring\n{NODE}", "ring.py.txt": "SIZE = 512\n"}
+    book = grade(files, has_skeleton=False)
+    assert (points_of(book), own_work_of(book.grades[0])) == ([None], {"ring.py.txt"})
 
 
 def test_a_leftover_log_beside_misnamed_sources_is_no_grade(grade):
@@ -174,10 +173,10 @@ def test_a_leftover_log_beside_misnamed_sources_is_no_grade(grade):
     assert not book.grades[2].built
 
 
-@pytest.mark.parametrize("source", [NODE, NODE.splitlines(keepends=True)], ids=["text", "lines"])
-def test_node_in_a_notebook_is_a_doubt(grade, source):
-    notebook = {"store.ipynb": json.dumps({"cells": [{"source": source}]})}
-    assert points_of(grade(STARTER | SOLUTION, notebook, has_skeleton=False)) == [90, None]
+def test_node_in_a_notebook_is_a_doubt(grade):
+    sources = NODE, NODE.splitlines(keepends=True)
+    notebooks = [{"store.ipynb": json.dumps({"cells": [{"source": text}]})} for text in sources]
+    assert points_of(grade(STARTER | SOLUTION, *notebooks, has_skeleton=False)) == [90, None, None]
 
 
 def test_windows_shortcut_to_the_solution_is_a_doubt(grade):
@@ -185,13 +184,14 @@ def test_windows_shortcut_to_the_solution_is_a_doubt(grade):
     assert points_of(grade(SOLUTION, shortcut)) == [90, None]
 
 
-@pytest.mark.parametrize(("header", "points"), [("mp2node.h", None), ("Absent.h", 0)])
-def test_missing_header_is_a_doubt_if_only_its_capitals_differ(grade, header, points):
-    error = f"MP2Node.cpp:1:1: fatal error: {header}: No such file or directory"
-    broken = SOLUTION | {"Makefile": f"Application:\n\t@echo '{error}' >&2; false\n"}
-    book = grade(STARTER | SOLUTION, broken, has_skeleton=False)
-    assert points_of(book) == [90, points]
-    assert any(book.rows[1].label in note for note in book.staff_notes) == (points == 0)
+def test_missing_header_is_a_doubt_if_only_its_capitals_differ(grade):
+    def lacking(header):
+        error = f"MP2Node.cpp:1:1: fatal error: {header}: No such file or directory"
+        return SOLUTION | {"Makefile": f"Application:\n\t@echo '{error}' >&2; false\n"}
+
+    book = grade(STARTER | SOLUTION, lacking("mp2node.h"), lacking("Absent.h"), has_skeleton=False)
+    assert points_of(book) == [90, None, 0]
+    assert [row.label in " ".join(book.staff_notes) for row in book.rows[1:]] == [False, True]
 
 
 def test_staff_are_told_of_a_solution_that_is_still_starter_code(grade):
