@@ -113,6 +113,20 @@ def test_old_value_that_spreads_again_is_explained(write, question):
     assert shown.endswith("answered with 'hot'.")
 
 
+def test_wrong_key_names_a_needed_fault_that_has_hit_none_of_its_messages():
+    # The wrong clock gives the earlier update the higher version. The pause does no harm.
+    needed = "AT 90 SKEW 1 BY 50 UNTIL 200", "AT 100 PARTITION HALVES UNTIL 200"
+    lines = (
+        "AT 60 CREATE cart full",
+        "AT 70 PAUSE 3 UNTIL 72",
+        *needed,
+        "AT 170 UPDATE cart old VIA 1",
+        "AT 180 UPDATE cart new VIA 9",
+    )
+    run = simulated("\n".join(["MAX_NNB: 9", "TICKS: 230", *lines]))
+    assert explain(run, WhyKey("cart")).without == needed
+
+
 def test_key_that_is_unreadable_without_repair_names_its_last_holder():
     code = edited_node("store.py", "def members_changed(", "def unused(")
     run = simulated(f"{HEAD}AT 120 FAIL REPLICAS 2 tea\n", code)

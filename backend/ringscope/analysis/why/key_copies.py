@@ -9,6 +9,7 @@ import msgspec
 from ringscope.analysis.why.causes import (
     CauseTracker,
     incident_steps,
+    is_random_fault,
     lines_of,
     merge_facts,
     notice_facts,
@@ -37,7 +38,7 @@ from ringscope.analysis.why.facts.keys import (
     KeyDamaged,
     name_key,
 )
-from ringscope.analysis.why.minimal_causes import Actions, actions_of, minimal_causes, takes_all
+from ringscope.analysis.why.minimal_causes import Actions, actions_of, all_causes, takes_all
 from ringscope.analysis.why.missing_messages import MissingMessages, naming_key, trace_messages
 from ringscope.analysis.why.nodes import has_handlers
 from ringscope.analysis.why.nodes.handler_calls import HandlerTracker
@@ -96,9 +97,18 @@ def _explain_damage(rerun: Rerun, audits: KeyAudits, damaged: KeyDamaged) -> Exp
     def happens_without(actions: Actions) -> bool:
         return not audits.is_intact_without(key, actions)
 
+    def may_be_coincidence(actions: Actions, found: Sequence[Incident]) -> bool:
+        if actions <= set(actions_of(near)):
+            return False
+        # Without a crash or start, other peers coordinate the operations. And without any action,
+        # a random fault hits other messages.
+        changes = [incident for incident in every if incident.kind in (*ABSENCES, *STARTS)]
+        return not actions.isdisjoint(actions_of(changes)) or any(map(is_random_fault, found))
+
     missed = history.missed_messages()
     near = [*history.stops, *missed.incidents]
-    roots = minimal_causes(happens_without, near, history.incidents.all)
+    every = history.incidents.all
+    roots = all_causes(happens_without, near, (), every, may_be_coincidence).roots
     others = [incident for incident in history.stops_and_restarts() if incident not in roots]
     steps = in_order(
         incident_steps(roots),
