@@ -646,16 +646,20 @@ def list_lost_copies(run, told):
     ]
 
 
-def is_written_after(run, key, tick):
+def may_return_without_repair(run, key, tick):
+    """Return whether a client writes the key after `tick`, or a restarted peer finds it on disk."""
     writes = (op for op in run.histories[key] if op.start.writes)
-    return any(op.end is None or op.end.tick >= tick for op in writes)
+    if any(op.end is None or op.end.tick >= tick for op in writes):
+        return True
+    restarts = {(start.tick, start.peer) for start in run.of(e.PeerStarted) if start.keeps_store}
+    copies = (copy for copy in run.of(e.CopyStored) if copy.key == key and copy.tick >= tick)
+    return any((copy.tick, copy.peer) in restarts for copy in copies)
 
 
 @EVIDENCE.fact(rf"(?P<count>{N}) lost cop(?:y|ies) restored")
 def copies_restored(run, told, count):
     lost = list_lost_copies(run, told)
-    # A client's write may have replaced the copy before the store could.
-    untouched = [key for tick, key in lost if not is_written_after(run, key, tick)]
+    untouched = [key for tick, key in lost if not may_return_without_repair(run, key, tick)]
     assert len(untouched) <= count <= len(lost), (len(untouched), len(lost))
     assert not list_short_keys(run)
 
@@ -664,7 +668,7 @@ def copies_restored(run, told, count):
 def repair_not_tested(run, told, no_loss):
     lost = list_lost_copies(run, told)
     assert bool(lost) != bool(no_loss)
-    assert all(is_written_after(run, key, tick) for tick, key in lost)
+    assert all(may_return_without_repair(run, key, tick) for tick, key in lost)
 
 
 @EVIDENCE.fact(r"copies not checked")

@@ -29,6 +29,8 @@ THREE_DOWN = ["AT 40 FAIL 1", "AT 40 FAIL 4", "AT 40 FAIL 5"]
     ("parts", "clause"),
     [
         ([*LOSS, stored(61, "green", [5], cause="stabilisation")], "1 lost copy restored"),
+        ([*LOSS[:2], "AT 45 RESTART 2 KEEP", stored(45, "green", [2])], "repair not tested"),
+        ([*LOSS[:2], "AT 45 RESTART 2", stored(45, "green", [2])], "1 lost copy restored"),
         (LOSS, "1 key has fewer than 3 copies"),
         ([*LOSS, operation(100, "delete")], "repair not tested"),
         ([*LOSS, written(100, "red", [3, 4, 5], kind="update")], "repair not tested"),

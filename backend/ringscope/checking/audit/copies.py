@@ -19,6 +19,7 @@ from ringscope.events import (
     OperationStarted,
     PeerFailed,
     PeerLeft,
+    PeerStarted,
     TickEnded,
 )
 from ringscope.simulation.scenario import Scenario
@@ -136,7 +137,8 @@ class RepairCounter:
     """Counts the copies that went down with their peers, and those that the store has replaced.
 
     A copy counts as lost if its key is left with fewer than `replicas` copies. A client's write or
-    delete of that key ends the loss, but is no repair.
+    delete of that key ends the loss, but is no repair. Nor is a copy that a restarted peer loads
+    from its own disk.
 
     Attributes:
         loss_ticks: The ticks in which copies were lost.
@@ -151,6 +153,7 @@ class RepairCounter:
         self._losses: dict[str, list[int]] = defaultdict(list)  # The ticks of unrepaired losses.
         self._written: set[str] = set()  # The confirmed keys that nobody has tried to delete.
         self._writing_until: dict[str, float] = {}  # The last tick of each key's latest write.
+        self._restarts_with_disk: dict[int, int] = {}  # The tick of each peer's latest one.
 
     @property
     def has_copies(self) -> bool:
@@ -172,6 +175,8 @@ class RepairCounter:
                 self._holders[event.key].discard(event.peer)
             case PeerFailed() | PeerLeft():
                 self._on_stop(event.tick, event.peer)
+            case PeerStarted(keeps_store=True):
+                self._restarts_with_disk[event.peer] = event.tick
             case OperationStarted() | OperationEnded() if OPERATIONS[event.kind].deletes:
                 self._written.discard(event.key)
                 self._losses.pop(event.key, None)
@@ -185,7 +190,9 @@ class RepairCounter:
         if losses and len(holders) + len(losses) > self._replicas:
             loss = losses.pop(0)
             # For a user's store, the event's cause is only a guess from the time since a write.
-            if event.cause != "write" or self._writing_until.get(event.key, -1) < loss:
+            is_written = event.cause == "write" and self._writing_until.get(event.key, -1) >= loss
+            is_from_disk = self._restarts_with_disk.get(event.peer) == event.tick
+            if not (is_written or is_from_disk):
                 self.restored[loss] += 1
 
     def _on_stop(self, tick: int, peer: int) -> None:
