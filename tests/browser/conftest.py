@@ -227,15 +227,16 @@ def open_page(
     assert tabs.take_errors() == []
 
 
-@pytest.fixture(scope="module")
-def shared_tab(browser: Browser, address: str) -> Iterator[tuple[Tabs, Page]]:
-    with closing(Tabs(browser, address)) as tabs:
+@pytest.fixture(scope="session")
+def shared_tab(browser: Browser, shared_address: str) -> Iterator[tuple[Tabs, Page]]:
+    """The tab of `page`. A module that uses `page` with its own server overrides this fixture."""
+    with closing(Tabs(browser, shared_address)) as tabs:
         yield tabs, tabs.open("/nowhere")
 
 
 @pytest.fixture
 def page(shared_tab: tuple[Tabs, Page], address: str) -> Iterator[Page]:
-    """A page for `visit`.  The tests of a file share it: a new context costs more than most do."""
+    """A page for `visit`.  All tests share it: a new context costs more than most do."""
     tabs, page = shared_tab
     yield page
     page.unroute_all()
@@ -244,6 +245,7 @@ def page(shared_tab: tuple[Tabs, Page], address: str) -> Iterator[Page]:
     page.evaluate("localStorage.clear(); sessionStorage.clear()")
     page.reload()  # notes and other state of the page must not reach the next test
     page.set_viewport_size(LAPTOP)
+    page.emulate_media(color_scheme="light")
     page.mouse.move(0, 0)
     pause_runs(address)
     assert tabs.take_errors() == []

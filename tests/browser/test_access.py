@@ -127,6 +127,7 @@ def test_other_pages_have_no_serious_accessibility_violations(open_page: OpenPag
         assert serious_in_both_themes(page) == [], path
 
 
+@pytest.mark.release
 def test_the_preference_for_more_contrast_is_respected(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(f"{run_at(240, TROUBLED, 'troubled')}?tick=240&peer=4", contrast="more")
     expect(page.locator("[data-peer]")).to_have_count(10)
@@ -135,6 +136,7 @@ def test_the_preference_for_more_contrast_is_respected(open_page: OpenPage, run_
     assert quiet.evaluate("element => getComputedStyle(element).color") == "rgb(43, 54, 51)"
 
 
+@pytest.mark.release
 def test_canvases_are_drawn_with_forced_colours(open_page: OpenPage, run_at: RunAt) -> None:
     run = run_at(150)
     page = open_page("/nowhere", forced_colors="active")
@@ -172,6 +174,7 @@ def test_focus_is_restored_when_a_panel_or_a_peer_menu_closes(page: Page, run_at
     expect(main).to_be_focused()
 
 
+@pytest.mark.release
 def test_a_new_page_is_focused_and_announced(page: Page, run_at: RunAt) -> None:
     visit(page, f"{run_at(150)}?tick=100")
     expect(page.locator("[data-peer]")).to_have_count(10)
@@ -185,6 +188,7 @@ def test_a_new_page_is_focused_and_announced(page: Page, run_at: RunAt) -> None:
     expect(page.get_by_role("status").filter(has_text="New branch at tick 100")).to_be_visible()
 
 
+@pytest.mark.release
 def test_main_region_gets_the_focus_when_its_content_is_replaced(page: Page, run_at: RunAt) -> None:
     visit(page, f"{run_at(150)}?story=1")
     main = page.get_by_role("main")

@@ -4,6 +4,7 @@ import json
 import re
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import expect
 from tests.browser.diagnostics import serving
 from tests.browser.workbench import status
@@ -13,6 +14,7 @@ from ringscope.benchmarks.browser import ask
 SNAPSHOT = Path(__file__).parents[1] / "analysis/search" / "textbook" / "snapshot.py"
 
 
+@pytest.mark.release
 def test_unticking_an_assumption_makes_the_search_find_a_violation(open_page, tmp_path):
     page = open_page(viewport={"width": 1280, "height": 720})
     with serving(tmp_path / "instance", str(SNAPSHOT)) as address:

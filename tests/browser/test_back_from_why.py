@@ -47,7 +47,7 @@ def from_home(open_page, run_at) -> Page:
     return page
 
 
-def test_back_from_why_returns_to_the_run_and_forward_opens_why_again(from_home):
+def test_back_and_forward_treat_why_as_a_page_and_closing_it_leaves_no_history_entry(from_home):
     page = from_home
     page.keyboard.press("ArrowLeft")
     expect_tick(page, 58)
@@ -58,20 +58,14 @@ def test_back_from_why_returns_to_the_run_and_forward_opens_why_again(from_home)
     expect(explanation(page).locator("[data-what-happened]")).to_be_visible()
     page.keyboard.press("Escape")
     expect_run(page, 58)
-    expect_back_to_lead_home(page)
 
-
-def test_closing_why_leaves_no_history_entry(from_home):
-    page = from_home
     ask_why(page)
     page.get_by_role("button", name="Close the explanation").click()
-    expect_run(page, 59)
-    ask_why(page)
-    page.keyboard.press("Escape")
-    expect_run(page, 59)
+    expect_run(page, 58)
     expect_back_to_lead_home(page)
 
 
+@pytest.mark.release
 def test_why_that_is_closed_in_the_frame_of_its_answer_returns_to_the_tick(from_home):
     page = from_home
     page.evaluate("""() => new Promise((resolve) => {
@@ -87,6 +81,7 @@ def test_why_that_is_closed_in_the_frame_of_its_answer_returns_to_the_tick(from_
     expect_run(page, 59)
 
 
+@pytest.mark.release
 def test_why_that_is_closed_and_opened_at_once_has_one_history_entry(from_home):
     page = from_home
     ask_why(page)
@@ -102,6 +97,7 @@ def test_why_that_is_closed_and_opened_at_once_has_one_history_entry(from_home):
     expect_back_to_lead_home(page)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("leave", [Page.go_back, lambda page: page.keyboard.press("Escape")])
 def test_why_is_still_one_step_after_a_reload(from_home, leave):
     page = from_home
@@ -114,6 +110,7 @@ def test_why_is_still_one_step_after_a_reload(from_home, leave):
     expect_back_to_lead_home(page)
 
 
+@pytest.mark.release
 def test_closing_why_that_a_link_has_opened_stays_in_the_run(open_page, run_at, address):
     path = run_at(60, TEXT)
     page = open_page("/")
@@ -124,6 +121,7 @@ def test_closing_why_that_a_link_has_opened_stays_in_the_run(open_page, run_at, 
     expect_back_to_lead_home(page)
 
 
+@pytest.mark.release
 def test_back_from_why_resumes_the_run_that_it_has_paused(open_page, post):
     run = post("/runs", {"text": LONG, "tick": 80, "speed": 1})
     page = open_page(f"/runs/{run['id']}")
@@ -133,6 +131,7 @@ def test_back_from_why_resumes_the_run_that_it_has_paused(open_page, post):
     expect_state(page, "running")
 
 
+@pytest.mark.release
 def test_why_in_a_frame_leaves_the_history_of_the_outer_page_alone(browser, tmp_path):
     with (
         serving(tmp_path / "instance", "--embed-from", "*") as address,

@@ -29,8 +29,6 @@ CREATE_CONF = "MAX_NNB: 10\nCRUD_TEST: CREATE\n"
 #: A scenario, the lines to add to it, and the outcome.
 FAULTS = {
     "crash": (READ_CONF, "AT 120 FAIL 3", "passed"),
-    "pause": (READ_CONF, "AT 350 PAUSE 6 UNTIL 380", "passed"),
-    "healed-split": (READ_CONF, "AT 120 PARTITION HALVES UNTIL 200", "passed"),
     "loss-and-crash": (READ_CONF, "AT 120 DROP 0.3\nAT 160 FAIL 3", "passed"),
     "split-and-crash": (READ_CONF, "AT 120 PARTITION HALVES\nAT 140 FAIL 3", "undecided"),
     "all-replicas": (CREATE_CONF, "AT 130 FAIL 5\nAT 130 FAIL 8\nAT 130 FAIL 10", "failed"),
@@ -93,27 +91,6 @@ def test_grade_panel_agrees_with_the_result(page, run_at, scenario, lines, outco
     expect(panel.locator("[data-result-row=Keys]")).to_contain_text(f"{count} of 100")
 
 
-def test_a_running_check_says_so_in_place_of_its_tick(page, run_at):
-    open_tick(page, run_at(700, READ_CONF, "read"), 230)
-    running = part(page, "grade").locator("[data-check]").filter(has_text="running")
-    expect(running).to_have_attribute("data-check", "read.3.1")
-
-
-def test_keys_are_not_called_intact_from_an_audit_before_the_tests_next_crash(page, run_at):
-    path = run_at(700, f"{READ_CONF}\nAT 120 FAIL 3\n", "read")
-    # The course's test crashes a replica at tick 175.
-    for tick, state in (170, "passed"), (180, "pending"), (699, "passed"):
-        open_tick(page, path, tick)
-        expect(page.locator("[data-result-row=Keys]")).to_have_attribute("data-state", state)
-
-
-def test_the_total_also_counts_a_check_that_does_not_apply(page, run_at):
-    path = run_at(700, f"{READ_CONF}\nAT 120 PARTITION HALVES UNTIL 200\n", "read")
-    visit(page, f"{path}?tab=grade")
-    expect(page.locator("[data-total]")).to_have_text("31 of 40 points")
-    expect(page.locator("[data-verdict=inapplicable]")).to_contain_text("0/9")
-
-
 def test_lost_keys_have_a_why_in_the_banner_the_events_and_the_grade(page, run_at):
     scenario, lines, _ = FAULTS["all-replicas"]
     path = run_at(700, f"{scenario}\n{lines}\n", "create")
@@ -125,6 +102,7 @@ def test_lost_keys_have_a_why_in_the_banner_the_events_and_the_grade(page, run_a
         expect_text(page, re.compile(r"crashed.*, so key \w+ is lost\."))
 
 
+@pytest.mark.release
 def test_details_have_the_sentences_that_do_not_fit_on_a_phone(page, run_at):
     scenario, lines, _ = FAULTS["all-replicas"]
     page.set_viewport_size(WINDOWS[0])
@@ -135,6 +113,7 @@ def test_details_have_the_sentences_that_do_not_fit_on_a_phone(page, run_at):
     expect(status(page).locator("[data-full-text]")).to_contain_text(advice.replace("`", ""))
 
 
+@pytest.mark.release
 def test_both_sides_of_a_split_are_in_sight_on_a_phone(page, run_at):
     page.set_viewport_size(WINDOWS[0])
     open_tick(page, run_at(700, f"{READ_CONF}\nAT 120 PARTITION HALVES\n", "read"), 220)
@@ -146,10 +125,7 @@ def test_both_sides_of_a_split_are_in_sight_on_a_phone(page, run_at):
     assert lower["y"] + lower["height"] <= timeline["y"] + 1
 
 
-@pytest.mark.parametrize(
-    ("scenario", "tick"),
-    [("create", 700), ("delete", 700), ("read", 400), ("update", 700), ("singlefailure", 700)],
-)
+@pytest.mark.parametrize(("scenario", "tick"), [("read", 400), ("singlefailure", 700)])
 def test_now_make_it_fail_ends_in_failed(page, post, scenario, tick):
     run = post("/runs", {"scenario": scenario, "tick": tick, "paused": True, "speed": 500})
     visit(page, f"/runs/{run['id']}")

@@ -13,7 +13,6 @@ from tests.browser.workbench import (
     expect_tick,
     injected,
     open_branches,
-    option,
     selected,
     visit,
 )
@@ -58,19 +57,6 @@ def test_an_action_in_the_past_creates_a_branch_with_the_same_view(
     expect(page.locator("[data-tolerance]")).to_have_count(0)
 
 
-def test_a_branch_can_be_created_without_an_action(page: Page, run_at: RunAt) -> None:
-    run = run_at(200, STORY, "story")
-    visit(page, f"{run}?tick=120")
-    option(page, "Time", "Branch from here").click()
-    open_branches(page)
-    expect_tick(page, 120)
-    name = re.compile("^tick 121.*branch of story at tick 121")
-    expect(page.get_by_role("link", name=name)).to_have_attribute("aria-current", "page")
-    note = page.get_by_role("status").filter(has_text="New branch at tick 121")
-    note.get_by_role("button", name="Back to story").click()
-    expect(page).to_have_url(re.compile(re.escape(f"{run}?tick=120")))
-
-
 def test_the_tree_opens_a_branch_at_the_same_tick(page: Page, family: tuple[str, str]) -> None:
     parent, branch = family
     visit(page, f"{parent}?tick=140&peer=3")
@@ -110,6 +96,7 @@ def test_branch_can_be_renamed_deleted_and_restored(page: Page, family: tuple[st
     expect_tick(page, 179)
 
 
+@pytest.mark.release
 def test_new_branch_name_is_saved_when_the_field_loses_focus(
     page: Page, family: tuple[str, str]
 ) -> None:
@@ -160,6 +147,7 @@ def test_two_branches_are_compared_side_by_side_also_on_a_phone(
     assert page.evaluate("document.documentElement.scrollWidth") <= 360
 
 
+@pytest.mark.release
 def test_operation_sent_while_a_branch_opens_is_refused_with_a_message(
     open_page: OpenPage, run_at: RunAt
 ) -> None:

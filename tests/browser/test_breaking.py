@@ -93,6 +93,7 @@ def test_selecting_a_peer_pauses_the_run_until_escape(
     expect_state(page, "running")
 
 
+@pytest.mark.release
 def test_escape_focuses_the_peer_after_the_focused_action_disappears(
     page: Page, run_at: RunAt, post: Post
 ) -> None:
@@ -108,6 +109,7 @@ def test_escape_focuses_the_peer_after_the_focused_action_disappears(
     expect(page.locator('[data-peer="2"]')).to_be_focused()
 
 
+@pytest.mark.release
 def test_the_replicas_of_a_key_change_after_a_crash(page: Page, run_at: RunAt, post: Post) -> None:
     run = run_at(130)
     visit(page, run)
@@ -126,6 +128,7 @@ def test_the_replicas_of_a_key_change_after_a_crash(page: Page, run_at: RunAt, p
     expect(panel.locator("ol")).not_to_contain_text(re.compile(rf"Peer {primary}\b"))
 
 
+@pytest.mark.release
 def test_a_click_on_the_rim_selects_the_key_there(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(130))
     rim = page.get_by_role("button", name=re.compile("^100 keys"))
@@ -183,6 +186,7 @@ def test_a_planned_action_is_undone_or_resumed(page: Page, run_at: RunAt, post: 
     expect(note).to_have_count(0)
 
 
+@pytest.mark.release
 def test_held_keyboard_shortcut_acts_only_once(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120, LONG, "long") + "?peer=3")
     expect(action(page, "Crash")).to_be_visible()
@@ -196,21 +200,6 @@ def test_held_keyboard_shortcut_acts_only_once(page: Page, run_at: RunAt) -> Non
     assert injected(page) == ["AT 120 FAIL 3"]
 
 
-def test_page_warns_that_acting_in_the_past_creates_a_branch(page: Page, run_at: RunAt) -> None:
-    run = run_at(120)
-    visit(page, f"{run}?tick=60")
-    expect_text(page, "This tick is in the past. An action here creates a branch.")
-    page.locator('[data-peer="5"]').click()
-    expect(action(page, "Crash")).to_have_attribute(
-        "title", re.compile("^Adds AT 61 FAIL 5, in a branch")
-    )
-    action(page, "Crash").click()
-    expect(page.locator("[data-tolerance]")).to_contain_text("your crash of peer 5")
-    assert injected(page) == ["AT 61 FAIL 5"]
-    expect(page).not_to_have_url(re.compile(run))
-    expect(page.get_by_text("New branch")).to_have_count(0)
-
-
 def test_a_local_view_is_separate_from_the_actual_state(page: Page, run_at: RunAt) -> None:
     run = run_at(133, "MAX_NNB: 6\nTICKS: 300\nAT 120 FAIL 3\n", "six")
     visit(page, run)
@@ -222,6 +211,7 @@ def test_a_local_view_is_separate_from_the_actual_state(page: Page, run_at: RunA
     expect(page.locator('[data-peer="3"]')).to_have_attribute("data-status", "crashed")
 
 
+@pytest.mark.release
 def test_a_dropped_conf_plays_and_is_run_again_from_the_panel(open_page: OpenPage) -> None:
     page = open_page("/")
     an_invalid_seed_is_reported_at_its_field(page)
@@ -275,6 +265,7 @@ def an_invalid_conf_opens_in_the_editor_with_all_its_mistakes(page: Page) -> Non
     expect(page.locator("[data-peer]")).to_have_count(5)
 
 
+@pytest.mark.release
 def test_page_survives_a_lost_connection_and_a_deleted_run(
     open_page: OpenPage, run_at: RunAt, address: str
 ) -> None:

@@ -1,6 +1,6 @@
 """The page of ``grade-log --format html``: a single file, safe against hostile logs."""
 
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from pathlib import Path
 
 import pytest
@@ -9,15 +9,14 @@ from playwright.sync_api import Browser, Page, expect
 
 from ringscope.cli import main
 
-from .test_access import serious
+from .test_access import serious_in_both_themes
 
-Show = Callable[..., Page]
 CREATE = " 1.0.0.0:0 [100] CREATE OPERATION KEY: {} VALUE: v at time: 100\n"
 HOSTILE = "<img/src=x/onerror=document.title='broken'>"
 
 
 @pytest.fixture
-def show(browser: Browser, tmp_path: Path) -> Iterator[Show]:
+def page(browser: Browser, tmp_path: Path) -> Iterator[Page]:
     """Grade a small class and open its page; errors on the page fail the test."""
     for student, key in (("ann", HOSTILE), ("bob", "k")):
         (tmp_path / "class" / student).mkdir(parents=True)
@@ -31,16 +30,11 @@ def show(browser: Browser, tmp_path: Path) -> Iterator[Show]:
     )
     context = browser.new_context(viewport={"width": 360, "height": 800})
     errors: list[str] = []
-
-    def show(theme: str = "light") -> Page:
-        page = context.new_page()
-        page.on("pageerror", lambda error: errors.append(str(error)))
-        page.on("console", lambda message: errors.append(message.text))
-        page.emulate_media(color_scheme=theme)  # type: ignore[arg-type]
-        page.goto(out.as_uri())
-        return page
-
-    yield show
+    page = context.new_page()
+    page.on("pageerror", lambda error: errors.append(str(error)))
+    page.on("console", lambda message: errors.append(message.text))
+    page.goto(out.as_uri())
+    yield page
     context.close()
     assert errors == []
 
@@ -50,8 +44,7 @@ def rows(page: Page) -> list[str]:
     return [name.rpartition("/")[2] for name in names]
 
 
-def test_columns_sort_and_rows_filter(show: Show) -> None:
-    page = show()
+def test_class_page_sorts_filters_and_shows_lost_points_accessibly_on_a_phone(page: Page) -> None:
     assert rows(page) == ["ann", "bob", "eve"]
     points = page.get_by_role("columnheader", name="official")
     points.get_by_role("button").click()
@@ -62,9 +55,7 @@ def test_columns_sort_and_rows_filter(show: Show) -> None:
     page.get_by_label("Filter submissions").fill("bob")
     assert rows(page) == ["bob"]
 
-
-def test_a_row_links_to_its_lost_points(show: Show) -> None:
-    page = show()
+    page.get_by_label("Filter submissions").clear()
     page.get_by_role("link", name="class/ann").click()
     check = page.locator("#s0 details").filter(has_text="Create three replicas").first
     check.locator("summary").click()
@@ -72,11 +63,6 @@ def test_a_row_links_to_its_lost_points(show: Show) -> None:
     expect(check.get_by_label("Lines of the log")).to_contain_text(HOSTILE)
     assert page.title() == "Grades"
 
-
-@pytest.mark.parametrize("theme", ["light", "dark"])
-def test_class_page_is_accessible_on_a_phone(theme: str, show: Show) -> None:
-    page = show(theme)
-    page.get_by_role("link", name="class/ann").click()
     page.evaluate("for (const one of document.querySelectorAll('details')) one.open = true")
     assert page.evaluate("document.documentElement.scrollWidth") == 360
-    assert serious(page) == []
+    assert serious_in_both_themes(page) == []

@@ -48,6 +48,7 @@ def assert_same_as_shell(page, points, *arguments):
     assert points_in(shell.stdout) == points
 
 
+@pytest.mark.release
 def test_attached_log_changes_no_grade_of_a_dropped_zip(open_page, tmp_path, monkeypatch):
     download = canvas(PROJECT, PROJECT, PROJECT) | {"coxcy_103_504_read.log": LOGS["read.log"]}
     write(tmp_path, files := {"submissions.zip": zipped(download), "grades.csv": ROSTER})
@@ -128,6 +129,7 @@ def test_staff_confirm_a_correction_for_new_work_and_keep_a_change_in_canvas(ope
     assert points_in(saved.value.path().read_text()) == ["20"]
 
 
+@pytest.mark.release
 def test_staff_continue_a_class_from_its_page_or_by_choosing_it(open_page, tmp_path):
     def download(work, upload):
         works = {"gus_301_501_a.zip": zipped(weak), f"hal_302_{upload}02_a.zip": zipped(work)}
@@ -166,6 +168,7 @@ def test_staff_continue_a_class_from_its_page_or_by_choosing_it(open_page, tmp_p
     assert page.url == address
 
 
+@pytest.mark.release
 def test_cancel_ends_the_job_that_grades_programs(open_page):
     page = open_page("/grade")
     drop(page, {"cancelled.zip": zipped(canvas(PROJECT, PROJECT))})
@@ -177,12 +180,14 @@ def test_cancel_ends_the_job_that_grades_programs(open_page):
     assert page.request.get(cancellation.value.url).json()["state"] == "cancelled"
 
 
+@pytest.mark.release
 def test_own_project_is_graded_without_a_question(open_page):
     page = open_page("/grade")
     drop(page, {"mine.zip": zipped(PROJECT)})
     expect(page.get_by_role("tab", name="Official")).to_contain_text("50 / 90")
 
 
+@pytest.mark.release
 def test_server_without_builds_grades_leftover_logs_only_for_one_student(open_page, shared_address):
     page = open_page("/nowhere")
     page.goto(f"{shared_address}/grade")

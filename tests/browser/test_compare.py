@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from ringscope.simulation.scenario.rules import NEWEST_RULES
@@ -44,6 +45,7 @@ def test_three_runs_are_compared_by_curves_and_measures(
     expect(page.get_by_role("banner")).to_contain_text("crash")
 
 
+@pytest.mark.release
 def test_two_recent_runs_are_ticked_and_compared(open_page: OpenPage, run_at: RunAt) -> None:
     runs = [run_at(150, CRASH + f"FANOUT: {fanout}\n", f"gossip-{fanout}") for fanout in (1, 3)]
     page = open_page("/")
@@ -65,6 +67,7 @@ REJOIN = (
 )
 
 
+@pytest.mark.release
 def test_run_under_older_rules_offers_a_comparison_with_the_newest_rules(
     open_page: OpenPage, run_at: RunAt
 ) -> None:

@@ -120,7 +120,9 @@ def prevent_official_runs(folder: Path) -> None:
 @pytest.mark.parametrize(
     ("change", "headline"),
     [
-        (lose_points_only_in_live_runs, "Passed (90 of 90 points)"),
+        pytest.param(
+            lose_points_only_in_live_runs, "Passed (90 of 90 points)", marks=pytest.mark.release
+        ),
         (prevent_official_runs, "Not decided (90 of 90 points)"),
     ],
 )
@@ -137,6 +139,7 @@ def test_course_page_shows_the_result_of_the_shell(open_page, tmp_path, change, 
         expect(page.locator("main")).not_to_contain_text(re.compile("Fix next|`"))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("is_refused", [False, True], ids=["stopped", "refused"])
 def test_page_shows_the_official_points_of_code_without_a_live_run(
     open_page: Callable[..., Page], tmp_path: Path, is_refused: bool
@@ -159,6 +162,7 @@ def test_page_shows_the_official_points_of_code_without_a_live_run(
             expect(page.locator("[data-course-result]")).to_contain_text("cannot simulate")
 
 
+@pytest.mark.release
 def test_page_grades_code_whose_runs_depend_on_freed_memory(
     open_page: Callable[..., Page], tmp_path: Path
 ) -> None:

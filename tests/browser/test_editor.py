@@ -2,7 +2,6 @@
 
 import re
 from collections.abc import Callable
-from typing import Any
 
 import pytest
 from playwright.sync_api import Locator, Page, Route, expect
@@ -14,7 +13,6 @@ from .test_access import serious_in_both_themes, tab_to
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
-Post = Callable[[str, dict[str, Any]], dict[str, Any]]
 
 CONF = """# Ten peers, of which two crash.
 MAX_NNB: 10
@@ -55,6 +53,7 @@ def text(page: Page, run_at: RunAt) -> Locator:
     return open_text(page)
 
 
+@pytest.mark.release
 def test_editor_is_loaded_only_when_opened(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(130, CONF, "mine"))
     loaded = "performance.getEntriesByType('resource').some(one => /codeEditor/.test(one.name))"
@@ -64,7 +63,7 @@ def test_editor_is_loaded_only_when_opened(open_page: OpenPage, run_at: RunAt) -
     assert page.evaluate(loaded)
 
 
-def test_editor_shows_the_scenario_of_the_run_and_marks_the_current_tick(
+def test_editor_follows_the_tick_and_the_injected_actions_of_its_run(
     page: Page, text: Locator
 ) -> None:
     expect_text(page, "not edited")
@@ -72,21 +71,21 @@ def test_editor_shows_the_scenario_of_the_run_and_marks_the_current_tick(
     expect(line(page, "AT 200 CREATE")).to_have_attribute("data-here", re.compile("tick 129"))
     expect_text(page, "No problems: 10 peers, 300 ticks, seed 7")
 
-
-def test_an_injected_action_is_added_and_highlighted(page: Page, text: Locator) -> None:
     page.locator('[data-peer="5"]').click()
     action(page, "Crash").click()
     expect(line(page, "AT 130 FAIL 5")).to_have_class(re.compile("cm-fresh"))
     expect_text(page, "not edited")
 
 
-def test_a_problem_has_a_link_to_its_line(page: Page, text: Locator) -> None:
+def test_a_problem_prevents_a_run_and_has_a_link_to_its_line(page: Page, text: Locator) -> None:
     append(page, text, "AT 140 FAIL 99")
     verdict = page.locator(".verdict")
     expect(verdict).to_contain_text("1 problem")
     expect(verdict).to_contain_text("FAIL needs a peer from 1 to 10")
     expect(page.locator(".cm-lintRange-error")).to_have_text("AT 140 FAIL 99")
     expect_text(page, "edited: 1 line differs")
+    page.get_by_role("button", name="Run", exact=True).first.click()
+    expect(page.get_by_role("alert")).to_contain_text("FAIL needs a peer from 1 to 10")
     page.get_by_label("Speed").focus()
     verdict.get_by_role("button", name="Line 8").click()
     expect(text).to_be_focused()
@@ -98,13 +97,20 @@ def test_a_problem_has_a_link_to_its_line(page: Page, text: Locator) -> None:
     expect(line(page, "AT 140")).to_have_count(0)
     expect_text(page, "not edited")
 
-
-def test_a_word_without_an_effect_is_named_below_the_text(page: Page, text: Locator) -> None:
     append(page, text, "AT 140 FAIL REPLICAS 4 tea")
     expect(page.locator(".verdict")).to_contain_text("Line 8: a key has only 3 replicas")
 
 
-def test_verbs_are_completed_and_explained(page: Page, text: Locator) -> None:
+def test_editor_can_be_left_and_undoes_and_completes_by_keyboard(page: Page, text: Locator) -> None:
+    append(page, text, "# mine")
+    expect(line(page, "# mine")).to_be_visible()
+    page.keyboard.press("ControlOrMeta+z")
+    expect(line(page, "# mine")).to_have_count(0)
+    expect_text(page, "not edited")
+    page.keyboard.press("Tab")
+    expect(text).not_to_be_focused()
+    tab_to(page, page.get_by_role("button", name="Download"), most=10)
+
     text.focus()
     page.keyboard.press("ControlOrMeta+End")
     page.keyboard.type("AT 140 PAU")
@@ -119,17 +125,7 @@ def test_verbs_are_completed_and_explained(page: Page, text: Locator) -> None:
     expect(page.locator(".verdict")).to_contain_text("No problems")
 
 
-def test_tab_leaves_the_editor_and_undo_reverts_a_change(page: Page, text: Locator) -> None:
-    append(page, text, "# mine")
-    expect(line(page, "# mine")).to_be_visible()
-    page.keyboard.press("ControlOrMeta+z")
-    expect(line(page, "# mine")).to_have_count(0)
-    expect_text(page, "not edited")
-    page.keyboard.press("Tab")
-    expect(text).not_to_be_focused()
-    tab_to(page, page.get_by_role("button", name="Download"), most=10)
-
-
+@pytest.mark.release
 def test_a_line_has_a_link_to_its_tick(page: Page, text: Locator) -> None:
     page.locator(".cm-ways span", has_text="▸").first.click()
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "120")
@@ -156,6 +152,7 @@ def test_edits_survive_injected_actions_and_can_be_merged_with_them(
     expect(line(page, "AT 250 FAIL 2")).to_be_visible()
 
 
+@pytest.mark.release
 def test_an_edited_text_runs_to_the_tick_of_the_cursor(page: Page, text: Locator) -> None:
     before = page.url.split("?")[0]
     append(page, text, "AT 125 FAIL 8")
@@ -191,12 +188,6 @@ def test_edits_survive_a_reload(page: Page, text: Locator) -> None:
     expect_text(page, "not edited")
 
 
-def test_an_invalid_text_is_not_run(page: Page, text: Locator) -> None:
-    append(page, text, "AT 140 FAIL 99")
-    page.get_by_role("button", name="Run", exact=True).first.click()
-    expect(page.get_by_role("alert")).to_contain_text("FAIL needs a peer from 1 to 10")
-
-
 def test_a_text_is_saved_under_a_name_and_downloaded(page: Page, text: Locator) -> None:
     append(page, text, "AT 250 FAIL 2")
     page.get_by_role("button", name="Save …").click()
@@ -213,6 +204,7 @@ def test_a_text_is_saved_under_a_name_and_downloaded(page: Page, text: Locator) 
     assert stored.json()["text"] == RUN_CONF + "AT 250 FAIL 2"
 
 
+@pytest.mark.release
 def test_a_text_can_be_saved_once_a_free_name_is_known(page: Page, text: Locator) -> None:
     save = page.get_by_role("button", name="Save", exact=True)
     offered: list[int] = []
@@ -228,6 +220,7 @@ def test_a_text_can_be_saved_once_a_free_name_is_known(page: Page, text: Locator
     page.unroute("**/api/scenarios")
 
 
+@pytest.mark.release
 def test_the_wide_editor_keeps_text_and_history(page: Page, text: Locator) -> None:
     append(page, text, "# one")
     opener = page.get_by_role("button", name="Edit in a wide window")
@@ -245,6 +238,7 @@ def test_the_wide_editor_keeps_text_and_history(page: Page, text: Locator) -> No
     expect(line(page, "# two")).to_be_visible()
 
 
+@pytest.mark.release
 def test_the_wide_editor_shows_results_and_problems(page: Page, text: Locator) -> None:
     append(page, text, "AT 140 FAIL 9")
     page.get_by_role("button", name="Edit in a wide window").click()
@@ -259,6 +253,7 @@ def test_the_wide_editor_shows_results_and_problems(page: Page, text: Locator) -
     expect(dialog.get_by_role("alert")).to_be_focused()
 
 
+@pytest.mark.release
 def test_a_new_scenario_is_written_and_run(open_page: OpenPage) -> None:
     page = open_page("/")
     page.get_by_role("button", name="Write one").click()
@@ -270,6 +265,7 @@ def test_a_new_scenario_is_written_and_run(open_page: OpenPage) -> None:
     expect(dialog).to_have_count(0)
 
 
+@pytest.mark.release
 def test_the_editor_is_accessible_also_on_a_phone(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(130, CONF, "mine"))
     append(page, open_text(page), "AT 140 FAIL 99 # why not\n")
@@ -287,6 +283,7 @@ def test_the_editor_is_accessible_also_on_a_phone(open_page: OpenPage, run_at: R
     assert box["x"] + box["width"] <= 360
 
 
+@pytest.mark.release
 def test_form_for_node_constants_writes_lines_into_the_scenario(
     open_page: OpenPage, run_at: RunAt
 ) -> None:

@@ -63,6 +63,7 @@ def test_page_asks_for_the_token_and_removes_the_token_from_the_url(
         page.context.close()
 
 
+@pytest.mark.release
 def test_page_polls_if_websockets_are_blocked(
     open_page: Callable[..., Page], run_at: Callable[..., str], address: str
 ) -> None:

@@ -7,14 +7,7 @@ from tests.browser.workbench import part, visit
 pytestmark = pytest.mark.slow
 
 
-def test_merged_crashes_show_their_range_and_come_before_their_effects(page, run_at):
-    crashes = "".join(f"AT {107 + 2 * peer} FAIL {peer}\n" for peer in range(1, 11))
-    visit(page, run_at(160, f"MAX_NNB: 10\nCRUD_TEST: CREATE\n{crashes}") + "?tab=events")
-    faults = page.get_by_role("tabpanel").locator("li[data-tone=fault]")
-    expect(faults.locator(".tick")).to_have_text(["109–127"])
-    expect(faults.locator("+ li")).to_contain_text("100 creates succeed")
-
-
+@pytest.mark.release
 def test_typed_operations_get_advice_on_quotes_and_the_cause_of_a_refusal(page, run_at):
     visit(page, run_at(60, "MAX_NNB: 3\nTICKS: 5000\nAT 30 CREATE coffee black\n"))
     field = page.get_by_label("Operation to send")

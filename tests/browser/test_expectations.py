@@ -43,7 +43,7 @@ def expect_states(page, *states):
         expect(row(page, line)).to_have_attribute("data-verdict", state)
 
 
-def test_expectations_light_up_as_the_run_plays_and_follow_the_cursor(page, run_at, post):
+def test_expectations_light_up_follow_the_cursor_and_explain_a_failure(page, run_at, post):
     page.set_viewport_size(LAPTOP)
     path = run_at(35, FAILING)
     visit(page, path)
@@ -67,9 +67,6 @@ def test_expectations_light_up_as_the_run_plays_and_follow_the_cursor(page, run_
     expect_tick(page, 51)
     expect(status(page)).to_contain_text("The expectation in line 6 has failed.")
 
-
-def test_why_of_a_failed_expectation_shows_the_run_without_its_cause(page, run_at):
-    visit(page, run_at(100, FAILING))
     row(page, 6).get_by_role("button", name="Why?").click()
     expect(page.get_by_role("dialog")).to_contain_text("Expected: value black. Seen at tick 51:")
     expect(page.locator("[data-other-run] [data-caption=good]")).to_contain_text("black")
@@ -85,6 +82,7 @@ def test_damage_that_the_test_expects_does_not_look_like_a_failure(page, run_at)
         expect(page.locator(".grade :is(.bad, .failed), [data-part=events] .bad")).to_have_count(0)
 
 
+@pytest.mark.release
 def test_a_phone_shows_the_expectations_without_scrolling(page, run_at):
     page.set_viewport_size(PHONE)
     visit(page, run_at(1, FAILING))
@@ -92,6 +90,7 @@ def test_a_phone_shows_the_expectations_without_scrolling(page, run_at):
     assert page.evaluate("document.documentElement.scrollWidth <= innerWidth")
 
 
+@pytest.mark.release
 def test_a_saved_page_has_the_expectations_and_their_explanations(open_page, tmp_path):
     file = tmp_path / "run.html"
     file.write_text(whole_page(RunInputs("x", FAILING, 1)), "utf-8")
@@ -103,6 +102,7 @@ def test_a_saved_page_has_the_expectations_and_their_explanations(open_page, tmp
     expect(page.get_by_role("dialog")).to_contain_text("Expected: value black.")
 
 
+@pytest.mark.release
 def test_editor_completes_a_condition_and_marks_the_line_of_a_wrong_one(page, run_at):
     visit(page, run_at(1, FAILING))
     open_text(page).focus()

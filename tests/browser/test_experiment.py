@@ -3,6 +3,7 @@
 import csv
 import re
 
+import pytest
 from playwright.sync_api import expect
 
 from ringscope.checking.history.measures import messages
@@ -19,6 +20,7 @@ ANSWERS = [
 ]
 
 
+@pytest.mark.release
 def test_preset_experiment_runs_with_one_click(open_page: OpenPage) -> None:
     page = open_page("/experiment")
     options = page.get_by_label("Vary").get_by_role("option")
@@ -33,6 +35,7 @@ def test_preset_experiment_runs_with_one_click(open_page: OpenPage) -> None:
         expect(conclusion).to_be_in_viewport()
 
 
+@pytest.mark.release
 def test_varying_a_setting_without_effect_shows_a_note(open_page: OpenPage) -> None:
     page = open_page("/experiment")
     page.get_by_label("Vary").select_option("KEYS")
@@ -78,6 +81,7 @@ def test_a_point_opens_the_run_that_was_measured(
     assert (len(sent), sent["5", "2", run["seed"]]) == (18, measured)
 
 
+@pytest.mark.release
 def test_the_constants_of_a_node_are_varied_as_other_settings_are(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
@@ -94,6 +98,7 @@ def test_the_constants_of_a_node_are_varied_as_other_settings_are(
     expect(page.get_by_label("Vary")).to_have_value("T_FAIL")
 
 
+@pytest.mark.release
 def test_names_of_an_edited_scenario_are_varied_and_stay_in_the_link(
     open_page: OpenPage, run_at: RunAt, address: str
 ) -> None:
@@ -122,6 +127,7 @@ def test_names_of_an_edited_scenario_are_varied_and_stay_in_the_link(
     assert "AT 10 DROP 0.5\n" in run["conf"]
 
 
+@pytest.mark.release
 def test_availability_from_a_tick_and_recovery_are_shown(open_page: OpenPage) -> None:
     page = open_page("/experiment?scenario=two-crashes&x=T_CLEANUP&x-values=15,30")
     page.get_by_label("Seeds").fill("2")

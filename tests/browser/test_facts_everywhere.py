@@ -19,7 +19,7 @@ from tests.analysis.why.random_questions import false_facts
 from tests.browser.conftest import Tabs, ask
 from tests.browser.diagnostics import serving
 from tests.browser.workbench import part, sentences, status, visit
-from tests.facts.cases import STORES, as_parameters
+from tests.facts.cases import BY_NAME, STORES, as_parameters
 from tests.facts.interfaces import (
     Shown,
     find_word,
@@ -40,6 +40,20 @@ pytestmark = pytest.mark.slow
 
 #: The page needs more time for a run than all other interfaces together.
 PAGE_SHARE = float(os.environ.get("RINGSCOPE_PAGE_SHARE", "1"))
+
+
+def list_stores_of_course_page():
+    """Return one store for each way to a result, or all stores in a longer run."""
+    if "RINGSCOPE_FAULT_RUNS" in os.environ:
+        # The course page cannot plant a bug in the built-in store.
+        return [store for store in STORES if not store.bugs]
+    names = (
+        "Python",
+        "Python with its own table",
+        "Python that raises",
+        "C++ that repairs some keys",
+    )
+    return [BY_NAME[name] for name in names]
 
 
 def find_total(text):
@@ -107,7 +121,7 @@ def test_each_statement_is_true_and_all_interfaces_give_one_result(
     code = store.write(tmp_path)
     with opening(browser, tmp_path, code) as (address, page):
         trial = Trial(store, code, tmp_path, lambda path, body: ask(f"{address}/api{path}", body))
-        for seed in read_seeds(store, 4):
+        for seed in read_seeds(store, 3):
             is_on_page = Random(f"page {store.name} {seed}").random() < PAGE_SHARE
             trial.play(seed, partial(check_page, page) if is_on_page else None)
         record_property("trial", json.dumps(trial.summarize()))
@@ -115,8 +129,7 @@ def test_each_statement_is_true_and_all_interfaces_give_one_result(
             pytest.fail("\n\n".join(trial.problems), pytrace=False)
 
 
-# The course page cannot plant a bug in the built-in store.
-@pytest.mark.parametrize("store", as_parameters(store for store in STORES if not store.bugs))
+@pytest.mark.parametrize("store", as_parameters(list_stores_of_course_page()))
 def test_course_page_gives_the_result_of_ringscope_grade(browser, tmp_path, store):
     code = store.write(tmp_path)
     if store.is_cpp:

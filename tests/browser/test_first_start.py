@@ -7,6 +7,7 @@ from tests.browser.main_job import BEFORE_THE_READ, SMALL_LAPTOP
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.release
 def test_the_page_shows_the_progress_of_compiling_and_keeps_its_controls_in_sight(open_page, post):
     health = {"compiling": {"kernel": 7, "kernels": 57, "max_peers": 20}}
     page = open_page(f"/runs/{post('/runs', BEFORE_THE_READ)['id']}", viewport=SMALL_LAPTOP)

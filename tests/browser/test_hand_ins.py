@@ -4,9 +4,11 @@ import csv
 import io
 import re
 from collections.abc import Callable, Iterator
+from contextlib import closing
 
 import pytest
-from playwright.sync_api import Locator, Page, Route, expect
+from playwright.sync_api import Browser, Locator, Page, Route, expect
+from tests.browser.conftest import Tabs
 from tests.browser.diagnostics import serving
 from tests.browser.workbench import visit
 from tests.server.jobs.test_class_settings import DELETE, LOGS, zipped
@@ -39,6 +41,12 @@ def cancel_when_sent(page: Page) -> None:
 def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     with serving(tmp_path_factory.mktemp("hand-ins") / "instance") as found:
         yield found
+
+
+@pytest.fixture(scope="module")
+def shared_tab(browser: Browser, address: str) -> Iterator[tuple[Tabs, Page]]:
+    with closing(Tabs(browser, address)) as tabs:
+        yield tabs, tabs.open("/nowhere")
 
 
 @pytest.fixture
@@ -134,6 +142,7 @@ def test_cancel_withdraws_an_upload_that_the_server_has_stored(
     assert points_for_canvas(page) == {"Ann": "50", "Bob": "43"}
 
 
+@pytest.mark.release
 def test_cancel_deletes_the_class_that_the_upload_began(page: Page, address: str) -> None:
     before = page.request.get(f"{address}/api/classes").json()
     visit(page, "/grade")
@@ -144,6 +153,7 @@ def test_cancel_deletes_the_class_that_the_upload_began(page: Page, address: str
     assert page.request.get(f"{address}/api/classes").json() == before
 
 
+@pytest.mark.release
 def test_escape_aborts_an_upload_that_is_not_sent_yet(
     page: Page, open_class: Callable[..., None]
 ) -> None:

@@ -44,6 +44,7 @@ def test_history_opens_on_the_inconsistent_answer(page: Page, split: str) -> Non
     assert serious_in_both_themes(page, "#view") == []
 
 
+@pytest.mark.release
 def test_operation_clicked_in_the_history_is_selected_in_all_panels(page: Page, split: str) -> None:
     visit(page, split)
     page.locator('[data-property="consistency"] button').first.click()

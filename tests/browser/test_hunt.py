@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable
 
+import pytest
 from playwright.sync_api import Page, Route, expect
 from tests.browser.test_access import serious
 from tests.browser.workbench import open_scenario
@@ -29,6 +30,7 @@ def test_a_failure_is_found_opened_and_explained(open_page: OpenPage, run_at: Ru
     expect(page.locator("[data-panel=properties]")).to_contain_text("violated")
 
 
+@pytest.mark.release
 def test_search_without_a_finding_shows_its_coverage(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(10, "MAX_NNB: 3\nTICKS: 60\nNODE: counter\n", "calm"))
     open_scenario(page)

@@ -184,6 +184,7 @@ def test_manual_publishes_only_the_scenarios_and_examples_that_it_links_to(docum
     assert published <= linked
 
 
+@pytest.mark.release
 def test_help_and_messages_name_only_pages_that_the_command_can_show(environment, package):
     def ringscope(*words):
         return in_shell(environment.parent, environment / "bin/ringscope", *words)
@@ -240,6 +241,7 @@ def test_a_result_links_to_the_section_that_explains_it(tab, installed, word):
     expect(opened.value.locator(":target")).to_have_text(word)
 
 
+@pytest.mark.release
 def test_served_manual_has_its_version_pictures_and_figures(tab, installed):
     tab.goto(f"{installed}/manual")
     expect(tab).to_have_title(f"Ringscope {rs.__version__}")

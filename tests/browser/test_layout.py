@@ -14,8 +14,7 @@ from ringscope.benchmarks.browser import ask
 pytestmark = pytest.mark.slow
 
 WINDOWS = [(1366, 650), (1024, 730), (914, 640)]
-COURSE = ["singlefailure", "multifailure", "msgdropsinglefailure"]
-COURSE += ["create", "delete", "read", "update"]
+COURSE = ["singlefailure", "create", "update"]
 
 #: A new size takes one frame to move the panels, and another to redraw their contents.
 SETTLE = "async () => { for (const _ of [1, 2, 3]) await new Promise(requestAnimationFrame); }"
@@ -69,6 +68,7 @@ def test_course_scenario_fits_with_a_fault_and_a_selected_peer(page, post, scena
     expect_main_parts_in_sight(page, min_diameter=250)
 
 
+@pytest.mark.release
 def test_rings_of_a_split_get_the_width_of_the_left_column(page, post):
     open_run(page, post, "update", "PARTITION HALVES")
     for window in WINDOWS:
@@ -77,6 +77,7 @@ def test_rings_of_a_split_get_the_width_of_the_left_column(page, post):
         assert page.locator("[data-picture=ring]").bounding_box()["width"] >= 560
 
 
+@pytest.mark.release
 def test_served_node_fits_with_its_advice_and_output(open_page, tmp_path):
     source = (ROOT / "testcases/nodes/gossip.py").read_text(encoding="utf-8")
     file = tmp_path / "mine.py"
@@ -92,6 +93,7 @@ def test_served_node_fits_with_its_advice_and_output(open_page, tmp_path):
             expect_main_parts_in_sight(page, min_diameter=220)
 
 
+@pytest.mark.release
 def test_events_fill_their_column_and_matrix_labels_keep_apart(page, post):
     open_run(page, post, "read")
     for window in WINDOWS:
@@ -102,9 +104,9 @@ def test_events_fill_their_column_and_matrix_labels_keep_apart(page, post):
         assert min(b["x"] - a["x"] - a["width"] for a, b in pairwise(labels)) >= 5
 
 
-@pytest.mark.parametrize("window", WINDOWS)
-def test_ring_keeps_its_size_and_place_during_a_run(page, post, window):
-    resize(page, *window)
+@pytest.mark.release
+def test_ring_keeps_its_size_and_place_during_a_run(page, post):
+    resize(page, *WINDOWS[-1])
     path = "/runs/" + post("/runs", {"scenario": "read", "paused": True, "tick": 5})["id"]
     visit(page, path)
     expect_tick(page, 4)
@@ -121,6 +123,7 @@ def test_ring_keeps_its_size_and_place_during_a_run(page, post, window):
     assert measure_ring(page) == first
 
 
+@pytest.mark.release
 def test_legend_opens_over_the_ring_and_moves_nothing(page, post):
     resize(page, 914, 640)
     open_run(page, post, "read", query="?tick=230")

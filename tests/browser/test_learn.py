@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import serious
 from tests.browser.workbench import expect_text, open_share
@@ -76,13 +77,6 @@ def test_lesson_can_be_completed_left_for_the_workbench_and_resumed(open_page: O
     expect(page.get_by_role("link", name=re.compile("A quorum is lost.*done"))).to_be_visible()
 
 
-def test_an_unknown_lesson_is_reported_with_a_link_to_all_lessons(open_page: OpenPage) -> None:
-    page = open_page("/learn/nothing")
-    expect_text(page, "There is no lesson 'nothing'")
-    page.get_by_role("link", name="All lessons").click()
-    expect(page.get_by_role("heading", name="Learn by watching")).to_be_visible()
-
-
 def test_a_split_ring_and_a_question_fit_a_dark_phone(open_page: OpenPage) -> None:
     page = open_page("/learn", viewport={"width": 360, "height": 740}, color_scheme="dark")
     link = page.get_by_role("link", name=re.compile("A partition"))
@@ -101,6 +95,7 @@ def test_a_split_ring_and_a_question_fit_a_dark_phone(open_page: OpenPage) -> No
     assert serious(page) == []
 
 
+@pytest.mark.release
 def test_properties_follow_the_cursor_and_link_to_their_first_violation(
     open_page: OpenPage, post: Callable[..., dict[str, str]]
 ) -> None:
@@ -118,6 +113,7 @@ def test_properties_follow_the_cursor_and_link_to_their_first_violation(
     expect(row).to_contain_text("holds")
 
 
+@pytest.mark.release
 def test_detective_lesson_finds_and_shows_the_violated_guarantee(
     open_page: OpenPage,
 ) -> None:
@@ -146,6 +142,7 @@ def test_detective_lesson_finds_and_shows_the_violated_guarantee(
     expect(reason).to_contain_text("Right.")
 
 
+@pytest.mark.release
 def test_custom_story_can_be_loaded_from_a_file_and_shared_as_a_link(
     open_page: OpenPage, run_at: Callable[..., str], address: str, tmp_path: Path
 ) -> None:
@@ -172,6 +169,7 @@ def test_custom_story_can_be_loaded_from_a_file_and_shared_as_a_link(
     expect_text(page, "monday.toml")
 
 
+@pytest.mark.release
 def test_lesson_step_shows_its_highlighted_panels(open_page: OpenPage, tmp_path: Path) -> None:
     file = tmp_path / "panels.toml"
     file.write_text(

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+import pytest
 from playwright.sync_api import Page, expect
 
 from .workbench import action
@@ -9,6 +10,7 @@ from .workbench import action
 LEAVE = "MAX_NNB: 6\nTICKS: 200\nAT 40 CREATE a 1\nAT 100 LEAVE 3\n"
 
 
+@pytest.mark.release
 def test_a_leaving_peer_can_be_crashed(
     open_page: Callable[..., Page], run_at: Callable[..., str]
 ) -> None:

@@ -26,6 +26,7 @@ def test_switch_starts_a_load_whose_count_shows_the_timeouts_after_a_crash(page,
     expect(page.locator("[data-answered]")).to_have_text(f"{answered} of 140 answered")
 
 
+@pytest.mark.release
 def test_switch_stops_the_load_of_a_scenario_at_the_cursor(page, run_at):
     visit(page, run_at(80, QUIET + "AT 60 LOAD\n", "busy"))
     switch = page.get_by_role("switch", name="Busy clients")
@@ -35,6 +36,7 @@ def test_switch_stops_the_load_of_a_scenario_at_the_cursor(page, run_at):
     assert info(page)["loads"] == [[60, 80]]
 
 
+@pytest.mark.release
 def test_typed_operation_with_every_continues_in_a_branch(page, run_at):
     visit(page, run_at(60, QUIET, "quiet"))
     address = page.url

@@ -171,6 +171,7 @@ def test_a_lost_check_opens_the_replay_at_its_tick(page: Page, graded: str) -> N
     expect(page.get_by_role("navigation", name="Submissions")).to_have_text("Grade other logs")
 
 
+@pytest.mark.release
 def test_a_dropped_log_is_replayed_as_a_story_and_the_workbench_opens_at_its_tick(
     open_page: OpenPage, perfect: Logs
 ) -> None:
@@ -195,6 +196,7 @@ def replay(page: Page) -> None:
     page.get_by_role("button", name="Open the workbench here").click()
 
 
+@pytest.mark.release
 def test_replay_is_read_only_and_names_the_data_missing_from_the_log(
     open_page: OpenPage, graded: str
 ) -> None:
@@ -255,6 +257,7 @@ def test_single_log_is_graded_as_the_guessed_or_a_chosen_scenario(
     expect(page.locator("[data-peer]")).to_have_count(4)
 
 
+@pytest.mark.release
 def test_the_page_asks_for_the_scenario_of_an_unclear_log(page: Page) -> None:
     visit(page, "/")
     drop(page, {"dbg.log": "hello\n"})
@@ -265,6 +268,7 @@ def test_the_page_asks_for_the_scenario_of_an_unclear_log(page: Page) -> None:
     expect(page.get_by_role("tab", name="Official")).to_contain_text("0 / 40")
 
 
+@pytest.mark.release
 def test_files_that_cannot_be_graded_are_rejected_with_a_reason(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
@@ -283,6 +287,7 @@ def test_files_that_cannot_be_graded_are_rejected_with_a_reason(
     expect(page.locator("[data-peer]")).to_have_count(10)
 
 
+@pytest.mark.release
 @NEEDS_MAKE
 def test_nested_zip_is_graded_from_its_programs_or_else_from_its_logs(
     browser: Browser, tmp_path: Path, student: Logs
@@ -427,6 +432,7 @@ def test_class_table_can_be_sorted_and_filtered_and_links_to_submissions(
     expect(page).to_have_url(re.compile(r"/runs/log-.*tick=225"))
 
 
+@pytest.mark.release
 def test_distribution_of_points_is_shown_as_bars_or_a_table(page: Page, graded: str) -> None:
     visit(page, graded)
     bars = page.get_by_role("list", name=re.compile("^Points, "))
@@ -437,6 +443,7 @@ def test_distribution_of_points_is_shown_as_bars_or_a_table(page: Page, graded: 
     expect(page.get_by_role("row", name=re.compile("^eve "))).to_contain_text("no logs")
 
 
+@pytest.mark.release
 def test_strict_grade_above_the_official_grade_is_explained(page: Page) -> None:
     log = DebugLog(store=False)
     run(load_scenario(shipped()["singlefailure"]), observers=[log])
@@ -461,6 +468,7 @@ def test_each_rubric_tab_shows_only_its_own_checks(page: Page, graded: str) -> N
     expect(page.locator('[data-check="strict.read.must-fail"]')).to_be_visible()
 
 
+@pytest.mark.release
 def test_a_folder_is_chosen_by_keyboard_and_keeps_its_paths(
     open_page: OpenPage, perfect: Logs, student: Logs, tmp_path: Path
 ) -> None:
@@ -481,6 +489,7 @@ def test_a_folder_is_chosen_by_keyboard_and_keeps_its_paths(
     expect(page.locator("tbody th")).to_have_text(["ada", "bob"])
 
 
+@pytest.mark.release
 def test_deleted_logs_are_reported_with_a_link_to_the_upload(page: Page) -> None:
     visit(page, "/grade/nosuch")
     expect(page.get_by_role("alert")).to_contain_text("These logs have been deleted")
@@ -488,6 +497,7 @@ def test_deleted_logs_are_reported_with_a_link_to_the_upload(page: Page) -> None
     expect(page.get_by_role("heading", name="What can be graded")).to_be_visible()
 
 
+@pytest.mark.release
 def test_graded_logs_have_no_serious_accessibility_violations(
     open_page: OpenPage, graded: str
 ) -> None:

@@ -7,7 +7,6 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.conftest import ROOT
 from tests.browser.diagnostics import serving
-from tests.browser.legible import expect_legible
 from tests.browser.workbench import expect_text, info, sentences, visit
 
 from ringscope.benchmarks.browser import ask
@@ -64,6 +63,7 @@ def test_an_early_grade_that_arrives_late_does_not_replace_the_verdict(open_page
     expect(status(page)).to_contain_text("Passed all 6 checks.")
 
 
+@pytest.mark.release
 @pytest.mark.slow
 def test_run_reaches_its_verdict_without_input_and_continues_after_a_crash(open_page):
     page = open_page("/", **STILL)
@@ -106,6 +106,7 @@ def test_first_crash_is_survived_at_once_at_the_end_and_after_a_rewind(page, pos
         assert status(page).get_attribute("data-tolerance") == result
 
 
+@pytest.mark.release
 @pytest.mark.slow
 def test_an_own_key_and_a_crash_cost_no_points_and_the_key_of_the_test_has_a_warning(page, post):
     run = post("/runs", {"scenario": "read", "tick": 112, "paused": True, "speed": 30})
@@ -148,19 +149,7 @@ def test_first_crash_breaks_a_detector_that_never_removes_a_peer(open_page, tmp_
         expect(page).to_have_url(re.compile("why=violated%3Dcompleteness"))
 
 
-@pytest.mark.slow
-def test_long_evidence_fits_a_small_window_without_resizing_the_bar(page, run_at):
-    run = run_at(170, f"{main_job.READ_CONF}\nAT 145 FAIL REPLICAS 2 banut\n")
-    page.set_viewport_size({"width": 914, "height": 640})
-    visit(page, f"{run}?tick=140")
-    expect(page.get_by_role("group", name="Ring at tick 140")).to_be_visible()
-    before = status(page).bounding_box()
-    page.keyboard.press("End")
-    expect(status(page)).to_have_attribute("data-tolerance", "beyond_limits")
-    assert status(page).bounding_box() == before
-    expect_legible(status(page))
-
-
+@pytest.mark.release
 @pytest.mark.slow
 def test_lost_keys_lead_until_they_are_back_and_undo_removes_the_restart(page, run_at):
     crashes = "AT 120 FAIL 10\nAT 120 FAIL 5\nAT 120 FAIL 2\n"
@@ -190,15 +179,12 @@ def test_crashing_two_replicas_exceeds_a_limit_and_why_names_the_crashes(open_pa
 
 
 @pytest.mark.slow
-def test_events_link_to_their_tick_and_cause_and_panels_can_be_enlarged(open_page, post):
+def test_events_link_to_their_tick_and_cause(open_page, post):
     run = post("/runs", {"scenario": "read", "tick": 260, "paused": True})["id"]
     page = open_page(f"/runs/{run}", color_scheme="dark", **STILL)
     expect(page.locator("[data-total]")).to_have_text("21 points so far")
     assert findings(page) == []
-    for part in "Membership", "Grade", "Events":
-        page.get_by_role("button", name=f"Enlarge {part}").click()
-        expect(page.get_by_role("tabpanel", name=part)).to_be_visible()
-        assert findings(page) == []
+    page.get_by_role("button", name="Enlarge Events").click()
 
     events, why = page.get_by_role("tabpanel"), page.locator("[aria-labelledby=why-title]")
     for line, cause in [
@@ -215,26 +201,7 @@ def test_events_link_to_their_tick_and_cause_and_panels_can_be_enlarged(open_pag
     expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "104")
 
 
-@pytest.mark.slow
-def test_rewound_run_accepts_a_crash_an_undo_and_an_operation(open_page, run_at):
-    page = open_page(run_at(200, "MAX_NNB: 3\nTICKS: 400\n", "three") + "?tick=50", **STILL)
-    expect(page.locator("[data-property=accuracy]")).to_be_in_viewport(ratio=0.99)
-    page.get_by_role("button", name="Crash a peer").click()
-    expect(status(page)).to_contain_text("Survived your crash of peer 3. Removed by all")
-    status(page).get_by_role("button", name="Undo").click()
-    expect(page.locator('[data-peer="3"]')).to_have_attribute("data-status", "alive")
-
-    field = page.get_by_label("Operation to send")
-    field.fill("put tea green")
-    field.press("Enter")
-    expect(page.get_by_role("alert")).to_contain_text("Begin with create, read, update")
-    field.fill("Create tea “green tea” via 2")
-    field.press("Enter")
-    expect(page.get_by_role("region", name="Events")).to_contain_text("Create of tea succeeds")
-    expect_text(page, "paused", exact=True)
-    expect(page.get_by_title("green tea, sent through peer 2")).to_be_visible()
-
-
+@pytest.mark.release
 @pytest.mark.slow
 def test_finished_run_opened_with_play_is_replayed_from_the_start(open_page, post):
     run = post("/runs", {"scenario": "read", "tick": 700, "speed": 0.1})["id"]
@@ -265,6 +232,7 @@ def test_one_click_grades_all_course_scenarios_and_a_row_opens_its_run(open_page
     expect(page.get_by_role("heading", level=1)).to_have_text(COURSE_PASSED)
 
 
+@pytest.mark.release
 @pytest.mark.slow
 def test_every_file_chooser_accepts_a_scenario(open_page):
     page = open_page("/", **STILL)

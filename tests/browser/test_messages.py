@@ -45,17 +45,16 @@ def read(run_at: RunAt) -> str:
     return run_at(300, READ, "read")
 
 
-def test_messages_are_shown_around_the_cursor(page: Page, read: str) -> None:
-    visit(page, f"{read}?tick=240")
+def test_messages_around_the_cursor_are_shown_and_their_filter_is_kept_in_the_url(
+    page: Page, read: str
+) -> None:
+    visit(page, f"{read}?tick=235")
     page.get_by_role("tab", name="Messages").click()
     expect(diagram(page)).to_be_visible()
     expect_text(page, re.compile(r"^\d+ messages in ticks 2\d\d to 2\d\d(?!\. Only)"))
     expect(page).to_have_url(re.compile("tab=messages"))
     expect(page.get_by_role("list", name="Legend")).to_contain_text("suspects")
 
-
-def test_message_filter_applies_and_is_kept_in_the_url(page: Page, read: str) -> None:
-    visit(page, f"{read}?tick=235&tab=messages")
     amount = page.get_by_text(re.compile(r"messages in ticks"))
     expect(amount).to_be_visible()
     page.get_by_role("combobox", name="Shown").select_option("read")
@@ -73,6 +72,7 @@ def test_message_filter_applies_and_is_kept_in_the_url(page: Page, read: str) ->
     expect(amount).to_be_visible()
 
 
+@pytest.mark.release
 def test_without_store_messages_the_view_offers_gossip(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=40&tab=messages")
     expect_text(page, "The store sends no messages in these ticks.")
@@ -81,6 +81,7 @@ def test_without_store_messages_the_view_offers_gossip(page: Page, read: str) ->
     expect_text(page, re.compile(r"^[\d,]{3,5} messages in ticks(?!.* Only 1 in)"))
 
 
+@pytest.mark.release
 def test_omitted_messages_are_counted(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=200&tab=messages&messages=show:all")
     for _ in range(6):
@@ -108,6 +109,7 @@ def test_the_headline_explains_why_the_read_failed(page: Page, read: str) -> Non
     expect(explanation(page)).to_have_count(0)
 
 
+@pytest.mark.release
 def test_focus_moves_to_the_next_explanation_when_a_message_is_followed(
     page: Page, read: str
 ) -> None:
@@ -120,18 +122,7 @@ def test_focus_moves_to_the_next_explanation_when_a_message_is_followed(
     expect(panel).to_have_count(0)
 
 
-def test_failed_operations_have_an_explanation(page: Page, read: str) -> None:
-    visit(page, f"{read}?tick=240&tab=events")
-    row = page.locator("[data-transaction]", has_text="times out")
-    expect(row).to_have_count(1)
-    expect(row).to_contain_text("1 answered, 2 needed")
-    row.get_by_role("button", name=re.compile("^Why did it time out")).click()
-    expect(explanation(page)).to_contain_text("timed out")
-    page.get_by_role("button", name="Close the explanation").click()
-    page.get_by_role("button", name=re.compile(r"^Why\? ?Read of banut succeeds")).last.click()
-    expect(explanation(page)).to_contain_text("quorum")
-
-
+@pytest.mark.release
 def test_a_suspicion_has_an_explanation(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240&peer=2")
     page.get_by_role("button", name="Why does peer 8 suspect peer 2?").click()
@@ -140,6 +131,7 @@ def test_a_suspicion_has_an_explanation(page: Page, read: str) -> None:
     expect(open_steps(page).get_by_text("root cause")).to_be_visible()
 
 
+@pytest.mark.release
 def test_a_cell_of_the_matrix_has_an_explanation(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240&tab=members")
     matrix = page.get_by_role("application", name=re.compile("^Membership matrix"))
@@ -177,6 +169,7 @@ def test_messages_are_explained_by_keyboard(page: Page, read: str) -> None:
     expect_tick(page, 232)
 
 
+@pytest.mark.release
 def test_clicking_the_diagram_moves_the_cursor_or_explains_a_message(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=232&tab=messages&messages=show:read")
     expect_text(page, re.compile("^9 messages in ticks"))
@@ -192,6 +185,7 @@ def test_clicking_the_diagram_moves_the_cursor_or_explains_a_message(page: Page,
     expect(page.get_by_role("dialog", name=re.compile(f"{STARTED}s|operation 103"))).to_be_visible()
 
 
+@pytest.mark.release
 def test_the_wheel_zooms_at_the_pointer_and_does_not_scroll_the_page(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=232&tab=messages")
     ticks = page.get_by_role("button", name=re.compile("^Ticks shown"))
@@ -204,6 +198,7 @@ def test_the_wheel_zooms_at_the_pointer_and_does_not_scroll_the_page(page: Page,
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
 
+@pytest.mark.release
 def test_message_table_lists_the_messages_of_the_diagram(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=232&tab=messages&messages=show:read")
     option(page, "View", "Show as").click()
@@ -214,6 +209,7 @@ def test_message_table_lists_the_messages_of_the_diagram(page: Page, read: str) 
     expect(page.get_by_role("dialog", name=re.compile(f"{STARTED}s0"))).to_be_visible()
 
 
+@pytest.mark.release
 def test_the_shown_ticks_follow_a_running_run(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(90, f"{READ}TICKS: 10000\n", "read") + "?tab=messages")
     requests: list[str] = []
@@ -253,7 +249,7 @@ def test_views_are_saved_as_images(open_page: OpenPage, read: str) -> None:
         assert save("This view as PNG", f"{tab}.png").startswith(b"\x89PNG")
 
 
-def test_message_view_has_no_serious_accessibility_violations(page: Page, read: str) -> None:
+def test_message_view_is_accessible_also_on_a_phone(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240&tab=messages&why=operation%3D103")
     expect(explanation(page).get_by_text("root cause").first).to_be_visible()
     assert serious_in_both_themes(page, "#view") == []
@@ -261,10 +257,6 @@ def test_message_view_has_no_serious_accessibility_violations(page: Page, read: 
     expect(page.get_by_role("region", name="Messages as a table")).to_be_visible()
     assert serious_in_both_themes(page, "#view") == []
 
-
-def test_a_phone_shows_explanation_and_diagram_without_horizontal_scrolling(
-    page: Page, read: str
-) -> None:
     page.set_viewport_size({"width": 360, "height": 740})
     visit(page, f"{read}?tick=240&tab=messages&why=operation%3D103")
     expect(explanation(page)).to_contain_text("the quorum is 2")
@@ -272,6 +264,7 @@ def test_a_phone_shows_explanation_and_diagram_without_horizontal_scrolling(
     assert page.evaluate("document.documentElement.scrollWidth") <= 360
 
 
+@pytest.mark.release
 def test_a_replay_of_a_log_offers_no_messages(
     open_page: OpenPage, run_at: RunAt, read: str
 ) -> None:
@@ -293,6 +286,7 @@ def test_a_replay_of_a_log_offers_no_messages(
     expect(page.get_by_role("button", name=re.compile("^Why"))).to_have_count(0)
 
 
+@pytest.mark.release
 def test_one_click_creates_a_branch_in_which_a_message_is_lost(
     open_page: OpenPage, run_at: RunAt
 ) -> None:

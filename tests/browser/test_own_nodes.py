@@ -6,6 +6,7 @@ from collections.abc import Callable
 from pathlib import Path
 from urllib.parse import urlsplit
 
+import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.diagnostics import serving
 from tests.browser.workbench import (
@@ -73,6 +74,7 @@ def test_raft_is_watched_explained_and_saved(
     expect(roles).to_have_attribute("aria-valuetext", re.compile("tick 65: leader at peer"))
 
 
+@pytest.mark.release
 def test_a_branch_without_the_leader_is_compared(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(120, RAFT, "raft") + "?tick=65")
     page.get_by_role("button", name=re.compile("alive, leader")).click()
@@ -86,6 +88,7 @@ def test_a_branch_without_the_leader_is_compared(open_page: OpenPage, run_at: Ru
     expect(page.get_by_role("slider", name="role over time")).to_have_count(2)
 
 
+@pytest.mark.release
 def test_every_fault_of_the_palette_can_be_injected_into_raft(
     open_page: OpenPage, run_at: RunAt, post: Callable[..., object]
 ) -> None:
@@ -109,6 +112,7 @@ def test_every_fault_of_the_palette_can_be_injected_into_raft(
     expect_state(page, "paused")
 
 
+@pytest.mark.release
 def test_mistakes_in_raft_are_shown_and_found(open_page: OpenPage, tmp_path: Path) -> None:
     source = (NODES_DIR / "raft.py").read_text(encoding="utf-8")
     for name, mistake in ("raising", '{}["<b>x</b>"]'), ("forgetful", "pass"):
@@ -138,6 +142,7 @@ def test_mistakes_in_raft_are_shown_and_found(open_page: OpenPage, tmp_path: Pat
         expect(status(page)).to_contain_text("“No term has two leaders” is false")
 
 
+@pytest.mark.release
 def test_search_dialog_stays_usable_when_a_tablet_is_rotated(
     open_page: OpenPage, tmp_path: Path
 ) -> None:
@@ -195,6 +200,7 @@ def test_served_node_is_drawn_with_its_output_and_graded(
         assert grade.inner_text() == "Failed (35 of 90 points)"
 
 
+@pytest.mark.release
 def test_failure_detector_shows_no_keys_and_dropping_a_py_file_gives_advice(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
@@ -209,6 +215,7 @@ def test_failure_detector_shows_no_keys_and_dropping_a_py_file_gives_advice(
     expect_text(page, "ringscope serve mine.py")
 
 
+@pytest.mark.release
 def test_a_violated_invariant_shows_its_values_also_in_a_saved_run(
     open_page: OpenPage, run_at: RunAt, tmp_path: Path
 ) -> None:

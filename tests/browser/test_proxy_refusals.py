@@ -5,13 +5,6 @@ from pathlib import Path
 
 import pytest
 from playwright.sync_api import Browser, Page, Route, expect
-from tests.browser.diagnostics import serving
-
-
-@pytest.fixture(scope="module")
-def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
-    with serving(tmp_path_factory.mktemp("refusals") / "instance") as url:
-        yield url
 
 
 @pytest.fixture
@@ -24,6 +17,7 @@ def refuse(route: Route, status: int) -> None:
     route.fulfill(status=status, content_type="text/html", body=f"<h1>{status}</h1>nginx")
 
 
+@pytest.mark.release
 def test_upload_refused_by_a_proxy_is_reported_as_too_large(tab: Page, address: str) -> None:
     tab.route("**/api/grade-*", lambda route: refuse(route, 413))
     tab.goto(address)

@@ -125,6 +125,7 @@ def test_random_clicks_raise_no_exception_and_get_no_refusal(open_page, run_at, 
         assert not problems, f"seed {seed}, {line}"
 
 
+@pytest.mark.release
 def test_undo_closes_the_explanation_of_an_undone_operation(open_page, post, run_at):
     run = run_at(30, "MAX_NNB: 3\nTICKS: 200\nAT 20 CREATE a one\nAT 35 READ a\n")
     post(f"{run}/actions", {"line": "FAIL REPLICAS 2 a"})
@@ -139,6 +140,7 @@ def test_undo_closes_the_explanation_of_an_undone_operation(open_page, post, run
     assert refusals == []
 
 
+@pytest.mark.release
 def test_search_closed_before_starting_does_not_block_the_next_search(open_page, run_at):
     page = open_page(run_at(10, "MAX_NNB: 3\nTICKS: 60\nNODE: counter\n"))
     open_scenario(page)
@@ -156,6 +158,7 @@ def test_search_closed_before_starting_does_not_block_the_next_search(open_page,
     assert refusals == []
 
 
+@pytest.mark.release
 def test_a_branch_that_is_being_deleted_is_not_branched_from(open_page, run_at):
     page = open_page(run_at(30, "MAX_NNB: 3\nTICKS: 200\n"))
     expect_tick(page, 29)
@@ -174,6 +177,7 @@ def test_a_branch_that_is_being_deleted_is_not_branched_from(open_page, run_at):
     assert "POST" not in asked
 
 
+@pytest.mark.release
 def test_deleting_a_branch_opens_its_parent_at_an_existing_tick(open_page, run_at):
     parent = run_at(30, "MAX_NNB: 3\nTICKS: 200\n")
     page = open_page(parent)
@@ -189,6 +193,7 @@ def test_deleting_a_branch_opens_its_parent_at_an_existing_tick(open_page, run_a
     assert refusals == []
 
 
+@pytest.mark.release
 def test_crash_target_is_chosen_at_the_cursor_and_not_from_a_stale_snapshot(open_page, run_at):
     run = run_at(60, "MAX_NNB: 10\nTICKS: 200\n")
     page = open_page(f"{run}?peer=10")  # it has not started at tick 0
@@ -202,6 +207,7 @@ def test_crash_target_is_chosen_at_the_cursor_and_not_from_a_stale_snapshot(open
     assert refusals == []
 
 
+@pytest.mark.release
 def test_crash_shortcut_reports_that_the_selected_peer_is_not_running(open_page, run_at):
     run = run_at(60, "MAX_NNB: 10\nTICKS: 200\n")
     page = open_page(f"{run}?peer=10")
@@ -213,6 +219,7 @@ def test_crash_shortcut_reports_that_the_selected_peer_is_not_running(open_page,
     assert refusals == []
 
 
+@pytest.mark.release
 def test_scroll_event_on_a_closed_diagram_raises_no_error(open_page, run_at):
     text, tick = RUNS["history"]
     page = open_page(f"{run_at(tick, text)}?tab=history")
@@ -222,6 +229,7 @@ def test_scroll_event_on_a_closed_diagram_raises_no_error(open_page, run_at):
     diagram.evaluate("one => one.dispatchEvent(new Event('scroll'))")
 
 
+@pytest.mark.release
 def test_a_double_click_deletes_a_branch_without_an_error(open_page, run_at):
     parent = run_at(30, "MAX_NNB: 3\nTICKS: 200\n")
     page = open_page(parent)
@@ -244,6 +252,7 @@ def start_search(page: Page) -> None:
     expect(page.get_by_role("dialog").get_by_role("button", name="Stop")).to_be_visible()
 
 
+@pytest.mark.release
 def test_stopping_a_search_that_has_just_ended_shows_no_error(open_page, run_at):
     page = open_page(run_at(10, "MAX_NNB: 3\nTICKS: 60\nNODE: counter\n"))
     start_search(page)
@@ -260,6 +269,7 @@ def test_stopping_a_search_that_has_just_ended_shows_no_error(open_page, run_at)
     assert problems == []
 
 
+@pytest.mark.release
 def test_a_reload_during_a_search_does_not_block_the_next_search(open_page, run_at):
     page = open_page(run_at(10, "MAX_NNB: 3\nTICKS: 60\nNODE: counter\n"))
     with page.expect_response("**/api/hunts/*") as polled:
@@ -274,6 +284,7 @@ def test_a_reload_during_a_search_does_not_block_the_next_search(open_page, run_
     assert read_state() == "cancelled"
 
 
+@pytest.mark.release
 def test_crash_a_peer_avoids_a_peer_that_the_scenario_crashes_in_the_same_tick(open_page, run_at):
     run = run_at(60, "MAX_NNB: 5\nTICKS: 200\nAT 30 FAIL 5\n")
     page = open_page(f"{run}?tick=29")
@@ -283,6 +294,7 @@ def test_crash_a_peer_avoids_a_peer_that_the_scenario_crashes_in_the_same_tick(o
     assert (branched.value.status, branched.value.json().get("actions")) == (201, ["AT 30 FAIL 4"])
 
 
+@pytest.mark.release
 def test_crash_a_peer_avoids_a_peer_whose_crash_is_still_pending(open_page, post, run_at):
     run = run_at(30, "MAX_NNB: 5\nTICKS: 200\n")
     post(f"{run}/actions", {"line": "FAIL 5"})
@@ -293,6 +305,7 @@ def test_crash_a_peer_avoids_a_peer_whose_crash_is_still_pending(open_page, post
     assert injected(page) == ["AT 30 FAIL 5", "AT 30 FAIL 4"]
 
 
+@pytest.mark.release
 def test_story_editor_shows_no_error_after_the_story_is_left(open_page, run_at):
     page = open_page(run_at(30, "MAX_NNB: 3\nTICKS: 60\n") + "?story=1")
     # The request for the text of the story fails when the test says so.

@@ -67,6 +67,7 @@ def test_page_and_rest_give_the_same_result(page, run_at, lines, outcome, word, 
     expect(page.locator(f'a[href="{path}"] [data-outcome={outcome}]')).to_contain_text(word)
 
 
+@pytest.mark.release
 def test_answers_for_faults_are_among_the_details_and_undo_stays_in_the_bar(page, run_at):
     visit(page, run_at(700, f"{READ_CONF}\nAT 145 FAIL REPLICAS 2 banut\nAT 400 FAIL 3\n", "read"))
     bar = status(page)
@@ -88,6 +89,7 @@ def test_answers_for_faults_are_among_the_details_and_undo_stays_in_the_bar(page
     expect(bar).not_to_have_attribute("data-outcome", re.compile("."))
 
 
+@pytest.mark.release
 def test_continued_run_has_the_same_points_and_word_in_rest_and_in_its_shared_link(page, post):
     run = post("/runs", {"scenario": "singlefailure", "tick": 700, "paused": True})
     assert read_result_word(page, run["id"]) == "Passed"

@@ -19,6 +19,7 @@ from tests.browser.workbench import (
 pytestmark = pytest.mark.slow
 
 
+@pytest.mark.release
 def test_each_row_of_the_course_grade_opens_its_check_as_passed(page):
     visit(page, "/course")
     expect(page.locator("[data-run-of] [data-listed-outcome=passed]")).to_have_count(7)
@@ -75,6 +76,7 @@ def test_an_old_run_is_reached_labelled_and_deleted_by_keyboard(page, run_at):
     expect(runs.get_by_role("heading")).to_be_focused()
 
 
+@pytest.mark.release
 def test_a_list_that_cannot_be_loaded_offers_another_try(page, run_at):
     run_at(0)
     page.route("**/api/runs", lambda route: route.abort(), times=1)
@@ -84,6 +86,7 @@ def test_a_list_that_cannot_be_loaded_offers_another_try(page, run_at):
     expect(runs.get_by_role("link").first).to_be_focused()
 
 
+@pytest.mark.release
 def test_a_double_click_acts_once_except_on_a_button_for_steps(page, run_at):
     visit(page, run_at(120))
     page.get_by_role("button", name="One tick back").dblclick()

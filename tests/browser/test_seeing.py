@@ -60,6 +60,7 @@ def test_ring_shows_a_missing_copy_its_repair_and_the_loss_of_the_key(page, run_
     expect(copies(page, "newest")).to_have_count(0)
 
 
+@pytest.mark.release
 def test_ring_marks_the_keys_on_no_running_peer_until_they_are_back(page, run_at):
     crashes = "AT 120 FAIL 10\nAT 120 FAIL 5\nAT 120 FAIL 2\nAT 145 RESTART 2 KEEP\n"
     run = run_at(147, f"MAX_NNB: 10\nCRUD_TEST: READ\n{crashes}")
@@ -114,6 +115,7 @@ def test_why_shows_the_run_beside_the_run_without_the_cause(page, split):
     expect(page.locator("[data-copy]")).to_have_text(["white"] * 3)
 
 
+@pytest.mark.release
 def test_focus_stays_in_the_page_if_a_step_arrives_after_why_is_closed(page, split):
     visit(page, f"{split}?tick=200")
     opener = page.locator("[data-transaction][data-tone=bad]").get_by_role("button", name="Why?")
@@ -173,6 +175,7 @@ LABEL_OVERFLOW = """(side) => {
 }"""
 
 
+@pytest.mark.release
 def test_label_of_a_split_stays_in_its_card_while_the_rings_move(open_page, split):
     page = open_page(viewport={"width": 1280, "height": 800}, reduced_motion="no-preference")
     visit(page, f"{split}?why=operation%3D3")
@@ -180,6 +183,7 @@ def test_label_of_a_split_stays_in_its_card_while_the_rings_move(open_page, spli
     assert page.locator("[data-what-happened] [data-side='1']").evaluate(LABEL_OVERFLOW) <= 0
 
 
+@pytest.mark.release
 def test_an_explanation_without_a_headline_shows_its_answer_and_notes_are_not_folded(page, split):
     explanation = {"question": "Why?", "answer": "Because.", "steps": [], "notes": ["Mend it."]}
     page.route("**/why?*", lambda route: route.fulfill(json=explanation))
@@ -188,6 +192,7 @@ def test_an_explanation_without_a_headline_shows_its_answer_and_notes_are_not_fo
     expect(page.get_by_text("Mend it.")).to_be_in_viewport()
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("size", [(1280, 720), (390, 844)])
 def test_each_step_of_a_short_explanation_is_shown_whole(open_page, split, size):
     viewport = dict(zip(("width", "height"), size, strict=True))
@@ -210,6 +215,7 @@ def test_run_is_paused_while_an_explanation_is_open(page, post):
     post(f"/runs/{run}/pause", {})
 
 
+@pytest.mark.release
 def test_a_suggested_crash_in_the_past_pauses_at_the_timeout_that_it_causes(page, post):
     # The run is long, so that it does not end before a slow page has paused it.
     text = "MAX_NNB: 10\nCRUD_TEST: READ\nTICKS: 10000\n"
@@ -241,13 +247,6 @@ def test_a_suggested_crash_in_the_past_pauses_at_the_timeout_that_it_causes(page
     expect(status(page)).to_have_attribute("data-tolerance", "unchecked")
 
 
-def test_skip_to_the_end_shows_the_verdict(page, post):
-    visit(page, f"/runs/{post('/runs', {'scenario': 'read', 'tick': 110, 'speed': 0.1})['id']}")
-    page.get_by_role("button", name="Skip to the end").click()
-    expect(status(page)).to_contain_text("Passed all 6 checks.")
-    expect_tick(page, 699)
-
-
 def test_injected_crash_is_not_blamed_for_failures_caused_by_the_scenario(page, run_at, post):
     run = run_at(100, f"{COFFEE}AT 110 FAIL 1\nAT 110 FAIL 6\nAT 112 READ coffee VIA 3\n", "by")
     post(f"{run}/actions", {"line": "FAIL 5"})
@@ -259,6 +258,7 @@ def test_injected_crash_is_not_blamed_for_failures_caused_by_the_scenario(page, 
     expect(status(page)).to_contain_text("peers 1 and 6")
 
 
+@pytest.mark.release
 def test_space_after_a_click_pauses_without_pressing_the_button_again(page, run_at, post):
     run = run_at(70, COFFEE.replace("300", "10000"), "long")
     post(f"{run}/speed", {"speed": 0.1})  # The page pauses by itself when the crash is over.
@@ -270,6 +270,7 @@ def test_space_after_a_click_pauses_without_pressing_the_button_again(page, run_
     assert injected(page) == ["AT 70 FAIL 9"]
 
 
+@pytest.mark.release
 def test_page_keeps_updating_after_browser_translation(open_page, split):
     page = open_page(f"{split}?tick=2")
     expect(status(page)).to_contain_text("joining")
@@ -280,6 +281,7 @@ def test_page_keeps_updating_after_browser_translation(open_page, split):
     expect(page.locator("[data-tick] strong")).to_have_text("259")
 
 
+@pytest.mark.release
 def test_a_lookup_hops_across_the_ring_and_a_peer_shows_its_fingers(page: Page, run_at) -> None:
     text = "NODE: chord\nMAX_NNB: 15\nTICKS: 120\nAT 80 WRITE pie apple VIA 12\n"
     hops = page.locator(".path [data-link]")

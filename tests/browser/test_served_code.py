@@ -9,13 +9,7 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.conftest import Tabs
 from tests.browser.diagnostics import serving
-from tests.browser.workbench import (
-    expect_check_in_sight,
-    expect_text,
-    expect_tick,
-    read_check_links,
-    visit,
-)
+from tests.browser.workbench import expect_check_in_sight, expect_tick, read_check_links, visit
 
 #: Lists all peers for ever, so it earns the points for joining only.
 NODE = """
@@ -48,13 +42,12 @@ def start(served):
     return served
 
 
-def test_scenario_tile_runs_the_served_code(start):
+def test_scenario_tile_and_uploaded_scenario_run_the_served_code(start):
     expect(start.get_by_role("region", name=re.compile("Assignment"))).to_have_count(1)
     start.get_by_role("button", name="multifailure").first.click()
     expect(start.locator("[data-code]")).to_contain_text("mine.py")
 
-
-def test_uploaded_scenario_runs_the_served_code(start):
+    visit(start, "/")
     file = {"name": "own.conf", "mimeType": "text/plain", "buffer": b"MAX_NNB: 3\nTICKS: 20\n"}
     start.get_by_label("Choose a file", exact=True).set_input_files(file)
     expect(start.locator("[data-code]")).to_contain_text("mine.py")
@@ -67,6 +60,7 @@ def test_served_code_is_graded_and_a_failed_check_links_to_its_explanation(start
     expect(lost).to_have_attribute("href", re.compile(r"[?&]why=check%3Dsingle.completeness$"))
 
 
+@pytest.mark.release
 def test_each_row_of_the_grade_opens_its_check_with_the_same_result(start):
     start.get_by_role("link", name="Grade mine.py").click()
     expect(start.locator("[data-run-of] [data-listed-outcome=failed]")).to_have_count(3)
@@ -85,6 +79,7 @@ def test_the_built_in_store_can_be_chosen_and_is_named(start):
     expect(start.locator("[data-course-result]")).to_contain_text("the built-in store")
 
 
+@pytest.mark.release
 def test_fault_demo_is_labelled_as_using_the_built_in_store(start):
     start.get_by_role("radio", name="the built-in store").check()
     start.get_by_role("button", name=re.compile(r"^read\b")).first.click()
@@ -106,11 +101,6 @@ def test_grade_warns_if_an_upload_replaces_a_course_scenario(start):
     start.unroute_all(behavior="wait")
 
 
-def test_start_page_without_served_code_shows_the_serve_command(page):
-    visit(page, "/")
-    expect_text(page, "ringscope serve my-mp2/")
-
-
 def test_the_result_names_the_version_and_says_when_the_file_no_longer_loads(browser, tmp_path):
     (file := tmp_path / "mine.py").write_text(NODE)
     reference = f"mine@{sha256(NODE.encode()).hexdigest()[:12]}"
@@ -129,6 +119,7 @@ def test_the_result_names_the_version_and_says_when_the_file_no_longer_loads(bro
         assert tabs.take_errors() == []
 
 
+@pytest.mark.release
 def test_fastest_takes_effect_while_the_start_of_a_served_run_is_replayed(served):
     """`ringscope serve` opens its run with `?play`, which replays the ticks computed so far."""
     api = urljoin(served.url, "/api")

@@ -67,6 +67,7 @@ def test_page_reruns_a_saved_file_and_stays_at_the_same_tick(
     ).to_be_visible()
 
 
+@pytest.mark.release
 def test_link_to_another_version_of_a_served_node_offers_the_current_code(
     open_page: OpenPage, file: Path
 ) -> None:
@@ -94,6 +95,7 @@ def test_store_exercise_can_be_completed_step_by_step(open_page: OpenPage, file:
     expect(page.get_by_role("link", name="Write a store")).to_contain_text("done")
 
 
+@pytest.mark.release
 def test_exercise_without_its_file_shows_the_serve_command(open_page: OpenPage) -> None:
     page = open_page("/learn/write-raft")
     expect(page.get_by_label("Start a server with the file")).to_have_value(

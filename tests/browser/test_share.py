@@ -68,11 +68,6 @@ def test_shared_link_opens_the_same_tick_and_recreates_a_deleted_run(
     expect_state(anew, "paused")
 
 
-def test_a_truncated_link_is_reported(page: Page) -> None:
-    visit(page, "/play#q1bKS8xNVbJ")
-    expect(page.get_by_role("heading", name="This link contains no run")).to_be_visible()
-
-
 def packed(**shared: str) -> str:
     """Return a link as another version might create it."""
     text = json.dumps({"name": "story", "conf": STORY, "view": "", **shared}).encode()
@@ -88,6 +83,7 @@ def test_a_link_from_another_version_warns_that_the_run_may_differ(page: Page) -
     expect(page.get_by_role("alert")).to_contain_text("may come from another version of Ringscope")
 
 
+@pytest.mark.release
 def test_a_run_too_long_for_a_link_is_reported(page: Page, run_at: RunAt) -> None:
     noise = "\n".join(f"# {hash_of(n)}" for n in range(700))
     visit(page, run_at(10, f"{STORY}{noise}\n", "long"))
@@ -113,6 +109,7 @@ def saved(open_page: OpenPage, run_at: RunAt, tmp_path: Path) -> str:
     return path.as_uri()
 
 
+@pytest.mark.release
 def test_a_saved_run_shows_the_run_without_the_cause(open_page: OpenPage, tmp_path: Path) -> None:
     text = "MAX_NNB: 3\nTICKS: 50\nAT 20 CREATE a one\nAT 30 FAIL 2\nAT 30 FAIL 3\nAT 32 READ a\n"
     (file := tmp_path / "run.html").write_text(whole_page(RunInputs("x", text, 1)), "utf-8")

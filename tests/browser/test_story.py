@@ -54,6 +54,7 @@ def test_keyboard_switches_between_story_and_workbench_at_the_same_tick(
     expect_text(page, "tick 175", exact=True)
 
 
+@pytest.mark.release
 def test_suggested_crash_and_restart_work_and_back_returns_to_the_story(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
@@ -71,6 +72,7 @@ def test_suggested_crash_and_restart_work_and_back_returns_to_the_story(
     expect(page.get_by_role("heading", level=1)).to_contain_text("At the end, six peers")
 
 
+@pytest.mark.release
 def test_a_graded_story_ends_on_its_grade_also_in_its_html_file(
     open_page: OpenPage, run_at: RunAt, address: str, tmp_path: Path
 ) -> None:
@@ -93,6 +95,7 @@ CUT_OFF = """() => [...document.querySelectorAll(".picture svg text")].filter((t
 }).map((text) => text.textContent)"""
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("font", ["DejaVu Sans", "monospace"])
 def test_labels_stay_inside_the_picture(open_page: OpenPage, run_at: RunAt, font: str) -> None:
     page = open_page("/learn", **STILL)
@@ -107,6 +110,7 @@ def test_labels_stay_inside_the_picture(open_page: OpenPage, run_at: RunAt, font
         assert page.evaluate(CUT_OFF) == [], size
 
 
+@pytest.mark.release
 def test_story_shows_the_outcome_before_marking_the_right_answer(
     open_page: OpenPage, run_at: RunAt
 ) -> None:
@@ -145,6 +149,7 @@ def test_story_has_no_serious_accessibility_violations(
     assert serious(page) == []
 
 
+@pytest.mark.release
 def test_a_wrong_answer_has_the_colour_of_failure(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(f"{run_at(0, STALE_READ, 'stale')}?story=1", **STILL)
     expect(page.get_by_text("The end", exact=True)).to_have_count(1)

@@ -70,6 +70,7 @@ def test_cells_of_a_zip_with_two_tests_of_one_run_open_their_own_checks(start):
         start.go_back()
 
 
+@pytest.mark.release
 def test_a_mistake_in_a_chosen_test_is_shown_with_its_file_and_line(start):
     start.get_by_role("link", name="Test with a suite").press("Enter")
     text = CREATED + "AT 40 READ tea EXPECT black\n"

@@ -64,6 +64,7 @@ def test_swagger_begins_with_the_main_operations_and_links_to_the_manual(swagger
     assert urljoin(swagger.url, link) == f"{address}/manual/index.html"
 
 
+@pytest.mark.release
 @each_variant
 def test_swagger_uploads_lists_and_grades_a_scenario(swagger, variant):
     uploaded = try_out(swagger, "POST /api/scenarios", **variant)

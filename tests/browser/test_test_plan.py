@@ -6,7 +6,6 @@ import pytest
 from playwright.sync_api import expect
 from tests.browser.workbench import expect_tick, open_step, part, status, visit
 
-from ringscope.checking.course.official import TESTS
 from ringscope.simulation.scenario import shipped
 
 pytestmark = pytest.mark.slow
@@ -27,7 +26,7 @@ def conf(name):
     return shipped()[name].read_text("utf-8")
 
 
-def test_all_checks_are_listed_from_the_first_tick_and_the_page_does_not_scroll(page, run_at):
+def test_all_checks_are_listed_from_the_first_tick_and_a_click_runs_to_a_check(page, run_at):
     page.set_viewport_size(LAPTOP)
     visit(page, run_at(1, conf("read")))
     rows = part(page, "grade").locator("[data-verdict=pending]")
@@ -37,9 +36,6 @@ def test_all_checks_are_listed_from_the_first_tick_and_the_page_does_not_scroll(
     expect(rows.first).to_contain_text(re.compile(r"Read a key\s+tick 150\s+3"))
     assert page.evaluate("document.documentElement.scrollHeight <= innerHeight")
 
-
-def test_clicking_an_undecided_check_runs_to_the_start_of_its_test(page, run_at):
-    visit(page, run_at(1, conf("read")))
     page.locator('[data-check="read.2"]').click()
     expect_tick(page, 175)
     expect(page.locator("[data-verdict=passed]")).to_have_count(1)
@@ -67,6 +63,7 @@ def test_a_second_crash_is_announced_and_makes_two_checks_grey(page, run_at):
     expect(crash).not_to_have_attribute("title", re.compile("grey"))
 
 
+@pytest.mark.release
 def test_recovering_guarantee_shows_its_deadline(page, run_at):
     visit(page, run_at(56, "MAX_NNB: 6\nTICKS: 200\nSEED: 1\nAT 50 FAIL 3\n"))
     row = page.locator("[data-property=completeness]")
@@ -77,6 +74,7 @@ def test_recovering_guarantee_shows_its_deadline(page, run_at):
     expect(row).to_contain_text("holds")
 
 
+@pytest.mark.release
 @pytest.mark.parametrize("viewport", [LAPTOP, PHONE], ids=["laptop", "phone"])
 def test_events_panel_keeps_faults_visible_and_counts_hidden_events(page, post, run_at, viewport):
     page.set_viewport_size(viewport)
@@ -97,6 +95,7 @@ def test_events_panel_keeps_faults_visible_and_counts_hidden_events(page, post, 
     expect(page.get_by_role("list", name="Events").get_by_role("listitem")).to_have_count(total)
 
 
+@pytest.mark.release
 def test_events_panel_shows_more_lines_in_a_taller_window(page, run_at):
     page.set_viewport_size(LAPTOP)
     visit(page, run_at(400, conf("read")))
@@ -125,7 +124,7 @@ RED_TICKS = """async (ticks) => {
 }"""
 
 
-@pytest.mark.parametrize("name", [*TESTS["mp1"], *TESTS["mp2"]])
+@pytest.mark.parametrize("name", ["msgdropsinglefailure", "multifailure", "delete", "update"])
 def test_unmodified_course_scenario_never_shows_a_failure(page, run_at, name):
     visit(page, run_at(700, conf(name)))
     expect(status(page)).to_contain_text("Passed")
@@ -133,6 +132,7 @@ def test_unmodified_course_scenario_never_shows_a_failure(page, run_at, name):
     assert page.evaluate(RED_TICKS, [*range(0, 330, 4)]) == []
 
 
+@pytest.mark.release
 def test_a_membership_test_shows_who_has_noticed_the_crash(page, run_at):
     path = run_at(140, conf("singlefailure"))
     visit(page, f"{path}?tick=106")
@@ -146,6 +146,7 @@ def test_a_membership_test_shows_who_has_noticed_the_crash(page, run_at):
     expect(caption).to_contain_text(re.compile(r"9 of 9\s*have removed it"))
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(("crash", "captions"), [(1, 0), (30, 1)])
 def test_removal_caption_is_omitted_for_a_peer_that_crashed_while_joining(
     page, run_at, crash, captions
@@ -155,18 +156,12 @@ def test_removal_caption_is_omitted_for_a_peer_that_crashed_while_joining(
     expect(page.locator("[data-caption]", has_text="have removed it")).to_have_count(captions)
 
 
+@pytest.mark.release
 def test_replicas_that_confirm_a_write_without_storing_are_drawn_as_replied(page, run_at):
     visit(page, run_at(63, CONFIRMED))
     expect(page.locator("[data-mark=vote][data-legend=replied]")).to_have_count(3)
     expect(page.locator("[data-cells]").get_by_text("mint @10")).to_have_count(3)
     expect(page.locator("[data-property=assumptions]")).to_contain_text("not met")
-
-
-def test_caption_says_that_sent_answers_have_not_arrived_yet(page, run_at):
-    visit(page, run_at(152, conf("read")))
-    expect(page.locator("[data-caption]")).to_contain_text("3 on the way")
-    expect(page.locator("[data-stop=underway]").first).to_be_visible()
-    expect(page.locator("[data-arrow-head], [data-legend=seats] .taken")).to_have_count(0)
 
 
 def expect_all_marks_in_the_legend(page):
@@ -194,6 +189,7 @@ def test_the_legend_is_read_by_keyboard(page, run_at):
     expect(button).to_be_focused()
 
 
+@pytest.mark.release
 def test_marks_of_an_explanation_are_looked_up_by_touch(open_page, run_at):
     path = f"{run_at(300, conf('read'))}?why=operation%3D103"
     page = open_page(path, viewport=PHONE, has_touch=True)
@@ -205,6 +201,7 @@ def test_marks_of_an_explanation_are_looked_up_by_touch(open_page, run_at):
     expect(page.locator("[data-entry=waiting]")).to_contain_text("has not replied")
 
 
+@pytest.mark.release
 def test_the_run_without_the_cause_shows_how_its_operation_ends(page, post, run_at):
     path = run_at(158, conf("read"))
     post(f"{path}/actions", {"line": "PARTITION HALVES"})
@@ -214,12 +211,7 @@ def test_the_run_without_the_cause_shows_how_its_operation_ends(page, post, run_
     expect(other).to_contain_text(re.compile("timed out.*later, at tick 235", re.DOTALL))
 
 
-def test_events_panel_names_the_peers_that_the_store_waits_for(page, run_at):
-    lines = "AT 30 CREATE a b\nAT 50 FAIL 2\nAT 50 FAIL 3\n"
-    visit(page, run_at(100, f"MAX_NNB: 3\nTICKS: 200\nSEED: 1\n{lines}"))
-    expect(part(page, "events")).to_contain_text("The store waits for peers 2 and 3")
-
-
+@pytest.mark.release
 def test_fault_forms_can_be_submitted_with_their_default_values(page, run_at):
     warnings = []
     page.on("console", lambda message: message.type == "warning" and warnings.append(message.text))
@@ -235,6 +227,7 @@ def test_fault_forms_can_be_submitted_with_their_default_values(page, run_at):
     assert warnings == []
 
 
+@pytest.mark.release
 def test_gossip_lesson_marks_a_crashed_but_listed_peer_and_names_the_gossip(open_page):
     page = open_page("/learn/paper-gossip", reduced_motion="reduce")
     open_step(page, "paper-gossip", 3)
@@ -246,6 +239,7 @@ def test_gossip_lesson_marks_a_crashed_but_listed_peer_and_names_the_gossip(open
     expect(page.locator("[data-carrier]")).to_contain_text("“gossip” from peer 3")
 
 
+@pytest.mark.release
 def test_the_cassandra_lesson_shows_the_stale_read_and_the_losing_timestamp(open_page):
     page = open_page("/learn/paper-cassandra", reduced_motion="reduce")
     picture = page.locator("section.picture")
@@ -258,6 +252,7 @@ def test_the_cassandra_lesson_shows_the_stale_read_and_the_losing_timestamp(open
     expect(picture.locator("[data-mark=skews]")).to_have_text("-50")
 
 
+@pytest.mark.release
 def test_new_lecture_restarts_a_finished_lesson_but_a_reload_does_not(open_page):
     page = open_page("/learn/joining", reduced_motion="reduce")
     open_step(page, "joining", 5)

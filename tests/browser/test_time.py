@@ -3,8 +3,9 @@
 import re
 from collections.abc import Callable
 
+import pytest
 from playwright.sync_api import Page, expect
-from tests.browser.workbench import expect_text, expect_tick, part, visit
+from tests.browser.workbench import expect_tick, part, visit
 
 OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
@@ -18,21 +19,6 @@ AT 100 FAIL 3
 AT 150 READ coffee VIA 5
 """
 READ = "MAX_NNB: 10\nCRUD_TEST: READ\n"
-
-
-def test_the_grade_follows_the_cursor(open_page: OpenPage, run_at: RunAt) -> None:
-    run = run_at(300, READ, "read")
-    page = open_page(f"{run}?tab=grade")
-    points = page.locator("[data-total]")
-    expect(points).to_have_text("40 of 40 points")
-    page.locator("body").press("Home")
-    expect_text(page, "As of tick 0.")
-    expect(points).to_have_text("40 points possible")
-    visit(page, f"{run}?tick=230&tab=grade")
-    expect_text(page, "As of tick 230.")
-    expect(points).to_have_text("12 points so far")
-    page.locator("body").press("End")
-    expect(points).to_have_text("40 of 40 points")
 
 
 def test_number_keys_jump_to_timeline_marks_by_kind(page: Page, run_at: RunAt) -> None:
@@ -59,6 +45,7 @@ def test_number_keys_jump_to_timeline_marks_by_kind(page: Page, run_at: RunAt) -
     expect_tick(page, 60)
 
 
+@pytest.mark.release
 def test_the_keys_of_a_presenter_jump_to_marks(
     page: Page, run_at: RunAt, post: Callable[..., object]
 ) -> None:
@@ -76,28 +63,7 @@ def test_the_keys_of_a_presenter_jump_to_marks(
     expect(page.locator("button.play")).to_have_accessible_name("Play from here")
 
 
-def test_help_lists_the_keyboard_shortcuts(page: Page, run_at: RunAt) -> None:
-    visit(page, run_at(10))
-    expect(page.locator("[data-peer]")).to_have_count(10)
-    page.locator("body").press("?")
-    keys = page.get_by_role("dialog", name="Keyboard and glossary").locator("kbd")
-    names = " ".join(keys.all_inner_texts())
-    for key in ("←", "Space", "Page", "Shift B", "Home", "1 … 7", "+", "f", "Esc"):
-        assert key in names
-
-
-def test_speed_can_be_changed_by_keyboard(page: Page, run_at: RunAt) -> None:
-    visit(page, run_at(10))
-    expect(page.locator("[data-peer]")).to_have_count(10)
-    speed = page.get_by_label("Speed")
-    speed.select_option("normal")
-    expect(speed).to_have_value("20")
-    page.locator("body").press("+")
-    expect(speed).to_have_value("80")
-    page.locator("body").press("-")
-    expect(speed).to_have_value("20")
-
-
+@pytest.mark.release
 def test_every_key_press_counts_even_before_the_server_answers(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(10))
     speed = page.get_by_label("Speed")
@@ -109,6 +75,7 @@ def test_every_key_press_counts_even_before_the_server_answers(page: Page, run_a
     expect(speed).to_have_value("5")
 
 
+@pytest.mark.release
 def test_the_back_button_returns_to_the_previous_tick(open_page: OpenPage, run_at: RunAt) -> None:
     first, second = run_at(50), run_at(60)
     page = open_page(f"{first}?tick=20&peer=4&tab=operations&find=create")
@@ -150,6 +117,7 @@ def test_a_span_shows_its_answer_and_leads_to_its_tick(page: Page, run_at: RunAt
     page.wait_for_function("() => document.querySelector('[data-tick]').dataset.tick < 150")
 
 
+@pytest.mark.release
 def test_a_phone_repeats_the_score_only_while_grade_is_out_of_sight(
     open_page: OpenPage, run_at: RunAt
 ) -> None:

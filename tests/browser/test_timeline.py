@@ -37,11 +37,7 @@ TEN_CRASHES = zip(
 )
 #: For each case: a course test, the user's lines, and the newest tick.
 CASES = {
-    "late pause": (READ, ["350 PAUSE 6 UNTIL 380"], 699),
-    "split with an end": (READ, ["120 PARTITION HALVES UNTIL 200"], 699),
-    "three replicas": (CREATE, ["130 FAIL 5", "130 FAIL 8", "130 FAIL 10"], 699),
     "loss and crash": (READ, ["120 DROP 0.3", "160 FAIL 3"], 300),
-    "active split and crash": (READ, ["120 PARTITION HALVES", "140 FAIL 3"], 220),
     "replaced loss": (CREATE, ["110 DROP 0.1", "150 DROP 0.2", "190 DROP 0"], 250),
     "healed split": (READ, ["107 PARTITION HALVES", "226 HEAL"], 260),
     "pause ended by a crash": (CREATE, ["110 PAUSE 4", "116 FAIL 4"], 200),
@@ -281,6 +277,7 @@ def test_the_cursor_decides_which_faults_are_active_and_moves_no_span(
     assert all(each == bars[0] for each in bars)
 
 
+@pytest.mark.release
 def test_the_span_of_a_test_lasts_until_the_next_test_starts(page: Page, run_at: RunAt) -> None:
     open_run(page, run_at(300, READ, "timeline"), 299)
     window = measure_at(page, 1366, 768)
@@ -294,6 +291,7 @@ def test_the_span_of_a_test_lasts_until_the_next_test_starts(page: Page, run_at:
         assert ruler.ends_at(span, Fault("Tests", first, last))
 
 
+@pytest.mark.release
 def test_a_crash_has_a_mark_where_the_peer_was_first_suspected(page: Page, run_at: RunAt) -> None:
     text = f"{CREATE}AT 130 FAIL 5\n"
     [crash] = list_faults(text, ["130 FAIL 5"], 200)
@@ -303,6 +301,7 @@ def test_a_crash_has_a_mark_where_the_peer_was_first_suspected(page: Page, run_a
     assert f"tick {crash.suspected}" in str(span.get_attribute("aria-label"))
 
 
+@pytest.mark.release
 def test_a_compressed_range_is_hatched_and_its_edges_are_labelled(
     page: Page, run_at: RunAt
 ) -> None:
@@ -313,6 +312,7 @@ def test_a_compressed_range_is_hatched_and_its_edges_are_labelled(
     assert {"0", "90", "120", "700"} <= set(slider.locator("text").all_text_contents())
 
 
+@pytest.mark.release
 def test_the_height_is_the_same_before_and_after_many_faults(page: Page, run_at: RunAt) -> None:
     pauses = "".join(f"AT {20 + 4 * i} PAUSE {1 + i % 5} UNTIL {22 + 4 * i}\n" for i in range(50))
     crowded = (

@@ -6,6 +6,7 @@ neither the history nor the snapshots that the page draws.
 
 import re
 from collections import defaultdict
+from random import Random
 from typing import NamedTuple
 from urllib.parse import urlencode
 
@@ -28,6 +29,8 @@ pytestmark = pytest.mark.slow
 
 #: The ring of a larger group has no labels and no single links.
 MAX_PEERS = 50
+#: A longer run repeats the same few pictures.
+MAX_CHECKED_TICKS = 16
 
 READ_PICTURE = """() => {
     const all = (selector) => [...document.querySelectorAll(selector)];
@@ -178,12 +181,6 @@ def check_cuts(picture, truth):
         assert not truth.passed & drawn
 
 
-def scenario_of(name):
-    if name.startswith("lesson "):
-        return rs.load(get_lesson(name.removeprefix("lesson ")).conf)
-    return rs.load(name)
-
-
 def has_operations(scenario):
     return scenario.crud_test or any(hasattr(action, "key") for action in scenario.timeline)
 
@@ -200,17 +197,16 @@ LESSONS_WITH_OPERATIONS = [
 ]
 
 
-@pytest.mark.parametrize(
-    "name", [*SOURCES, *(f"lesson {lesson}" for lesson in LESSONS_WITH_OPERATIONS)]
-)
-def test_the_ring_agrees_with_the_events_at_every_tick_with_an_operation(page, run_at, name):
-    scenario = scenario_of(name)
+@pytest.mark.parametrize("name", SOURCES)
+def test_the_ring_agrees_with_the_events_at_ticks_with_an_operation(page, run_at, name):
+    scenario = rs.load(name)
     truths, _, shown = simulate(scenario)
     path = run_at(scenario.ticks, RunInputs.of(scenario).conf)
     visit(page, path)
     expect(page.locator("[data-picture=ring]")).to_be_visible()
     assert shown
-    for tick, operation in shown.items():
+    for tick in sorted(Random(name).sample([*shown], min(len(shown), MAX_CHECKED_TICKS))):
+        operation = shown[tick]
         query = urlencode({"tick": tick, "key": operation.key, "operation": operation.transaction})
         page.evaluate(SHOW, [f"{path}?{query}", tick])
         picture = page.evaluate(READ_PICTURE)

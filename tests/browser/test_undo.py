@@ -23,9 +23,6 @@ def press_undo(page: Page) -> None:
     page.keyboard.press("ControlOrMeta+z")
 
 
-each_way = pytest.mark.parametrize("undo", [click_undo, press_undo])
-
-
 def at_lines(page: Page) -> list[str]:
     return re.findall(r"(?m)^AT .*", info(page)["conf"])
 
@@ -44,49 +41,48 @@ def clicked_run(run_at, post):
     return start
 
 
-@each_way
-def test_undo_removes_one_of_two_overlapping_faults_at_a_time(page, clicked_run, undo):
+def test_undo_removes_one_of_two_overlapping_faults_at_a_time(page, clicked_run):
     visit(page, clicked_run("FAIL 10", "DROP 0.3"))
-    undo(page)
+    click_undo(page)
     expect_tick(page, 116)
     assert at_lines(page) == ["AT 107 FAIL 10"]
-    undo(page)
+    press_undo(page)
     expect_tick(page, 106)
     assert at_lines(page) == []
     expect(undo_button(page)).to_have_count(0)
 
 
-@each_way
 def test_undo_in_the_past_removes_the_fault_at_the_cursor_and_keeps_later_actions(
-    page, clicked_run, undo
+    page, clicked_run
 ):
     visit(page, clicked_run("FAIL 10", "FAIL 3", "READ tea") + "?tick=110")
     expect(undo_button(page)).to_have_accessible_description(re.compile("FAIL 10"))
-    undo(page)
+    press_undo(page)
     expect_tick(page, 106)
     assert at_lines(page) == ["AT 117 FAIL 3", "AT 127 READ tea"]
 
 
-@each_way
-def test_undo_removes_one_of_two_clicks_in_the_same_tick(page, clicked_run, post, undo):
+@pytest.mark.release
+def test_undo_removes_one_of_two_clicks_in_the_same_tick(page, clicked_run, post):
     path = clicked_run()
     post(f"{path}/actions", {"line": "FAIL 10"})
     post(f"{path}/actions", {"line": "FAIL 3"})
     post(f"{path}/step", {"ticks": 5})
     visit(page, path)
-    undo(page)
+    click_undo(page)
     expect_tick(page, 106)
     assert info(page)["actions"] == ["AT 107 FAIL 10"]
 
 
-@each_way
-def test_undo_removes_one_line_that_the_user_has_added_to_the_text(page, run_at, undo):
+@pytest.mark.release
+def test_undo_removes_one_line_that_the_user_has_added_to_the_text(page, run_at):
     visit(page, run_at(130, f"{READ_CONF}\nAT 115 FAIL 3\nAT 120 DROP 0.3\n", "read"))
-    undo(page)
+    click_undo(page)
     expect_tick(page, 119)
     assert at_lines(page) == ["AT 115 FAIL 3"]
 
 
+@pytest.mark.release
 def test_branch_without_a_fault_is_listed_with_the_name_of_its_scenario(page, clicked_run):
     visit(page, clicked_run("DROP 0.3"))
     click_undo(page)

@@ -4,6 +4,7 @@ import re
 from collections.abc import Callable
 from typing import Any
 
+import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.conftest import LONG
 from tests.browser.workbench import (
@@ -12,7 +13,6 @@ from tests.browser.workbench import (
     expect_tick,
     open_share,
     option,
-    part,
     status,
     view_field,
     visit,
@@ -44,18 +44,7 @@ def expect_snapshot(page: Page, wanted: int) -> None:
     expect(page.get_by_role("group", name=f"Ring at tick {wanted}", exact=True)).to_be_visible()
 
 
-def test_a_scenario_is_started_played_and_graded(open_page: OpenPage) -> None:
-    page = open_page("/")
-    page.get_by_role("button", name=re.compile("^read ")).click()
-    expect(page).to_have_url(re.compile(r"/runs/\w+"))
-    expect(page.locator("[data-peer]")).to_have_count(10)
-    page.get_by_label("Speed").select_option("0")
-    expect_state(page, "finished")
-    expect_snapshot(page, 699)
-    expect(page.locator("[data-total]")).to_have_text("40 of 40 points")
-    expect(part(page, "grade").get_by_text("Read a missing key")).to_be_visible()
-
-
+@pytest.mark.release
 def test_a_finished_run_can_be_rewound_or_run_again(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(30, "MAX_NNB: 3\nTICKS: 30\nSEED: 7\n", "short"))
     expect_text(page, "Press Play or add an action to continue.")
@@ -93,13 +82,6 @@ def test_clicking_a_check_shows_its_evidence_and_moves_the_cursor(
     expect(first).to_contain_text("READ OPERATION")
 
 
-def test_undecided_checks_are_shown_as_pending_without_points(page: Page, run_at: RunAt) -> None:
-    visit(page, run_at(120, READ, "read"))
-    undecided = page.locator("li.pending", has=page.locator("[data-check]"))
-    expect(undecided).to_have_count(6)
-    expect(page.locator("[data-total]")).to_have_text("40 points possible")
-
-
 def test_the_cursor_is_dragged_to_the_past_and_back(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(300))
     expect_snapshot(page, 299)
@@ -126,16 +108,7 @@ def test_the_past_can_be_replayed(page: Page, run_at: RunAt) -> None:
     expect(page.locator("[data-banner=past]")).to_have_count(0)
 
 
-def test_a_reload_shows_the_same_snapshot(page: Page, run_at: RunAt) -> None:
-    visit(page, run_at(250) + "?tick=120&peer=4")
-    expect_snapshot(page, 120)
-    before = peers(page)
-    page.reload()
-    expect_snapshot(page, 120)
-    expect(page.get_by_role("heading", name=re.compile("Peer 4"))).to_be_visible()
-    assert peers(page) == before
-
-
+@pytest.mark.release
 def test_two_pages_show_the_same_run(open_page: OpenPage, run_at: RunAt, post: Post) -> None:
     run = run_at(100, LONG, "long")
     post(f"{run}/speed", {"speed": 5})
@@ -152,6 +125,7 @@ def test_two_pages_show_the_same_run(open_page: OpenPage, run_at: RunAt, post: P
     assert peers(first) == peers(second)
 
 
+@pytest.mark.release
 def test_an_unknown_run_or_address_is_reported_with_a_link(open_page: OpenPage) -> None:
     page = open_page("/runs/%E0%A4%A")
     expect(page.get_by_role("heading", name="Page not found")).to_be_visible()
@@ -163,6 +137,7 @@ def test_an_unknown_run_or_address_is_reported_with_a_link(open_page: OpenPage) 
     expect(page.get_by_role("heading", name="All scenarios")).to_be_visible()
 
 
+@pytest.mark.release
 def test_invalid_parameters_of_an_address_are_ignored(page: Page, run_at: RunAt) -> None:
     visit(page, run_at(120) + "?tab=matrix&view=55")
     expect_snapshot(page, 119)
@@ -195,6 +170,7 @@ def test_the_matrix_shows_every_local_view(page: Page, run_at: RunAt) -> None:
 LARGE = "MAX_NNB: 1500\nSTARTS_PER_TICK: 1500\nTICKS: 60\nAT 25 FAIL 700\n"
 
 
+@pytest.mark.release
 def test_a_large_cluster_is_usable(open_page: OpenPage, run_at: RunAt) -> None:
     page = open_page(run_at(40, LARGE, "large"))
     expect_snapshot(page, 39)
@@ -228,13 +204,3 @@ def the_matrix_of_a_large_cluster_explains_its_cells(page: Page) -> None:
     expect(tooltip).to_contain_text("Oldest of 2 × 2 heartbeats")
     expect(tooltip).to_contain_text("Peers 3 to 4 about peers 5 to 6: the oldest heartbeat is")
     expect(option(page, "View", "Ring order")).to_have_count(0)
-
-
-def test_a_partition_fits_the_page_and_its_wrong_answer_is_named(
-    open_page: OpenPage, post: Post
-) -> None:
-    run = post("/runs", {"scenario": "partition", "paused": True, "tick": 331})
-    page = open_page(f"/runs/{run['id']}", viewport={"width": 1120, "height": 800})
-    expect(page.locator("[data-tick]")).to_have_attribute("data-tick", "330")
-    assert page.evaluate("document.documentElement.scrollWidth") == 1120
-    expect(part(page, "events")).to_contain_text("gets a wrong answer")

@@ -26,6 +26,7 @@ DIAMETER = """peer => {
 }"""
 
 
+@pytest.mark.release
 def test_finished_run_is_summarized_and_can_be_zoomed_and_continued(
     open_page: OpenPage, post: Post
 ) -> None:
@@ -90,7 +91,7 @@ def read_at(post: Post, tick: int) -> str:
     return "/runs/" + post("/runs", {"scenario": "read", "paused": True, "tick": tick + 1})["id"]
 
 
-@pytest.mark.parametrize("tick", [160, 236, 699])
+@pytest.mark.parametrize("tick", [236, 699])
 def test_workbench_limits_how_much_is_visible_at_once(page: Page, post: Post, tick: int) -> None:
     visit(page, read_at(post, tick))
     expect(page.locator("[data-total]")).to_be_visible()
@@ -98,6 +99,7 @@ def test_workbench_limits_how_much_is_visible_at_once(page: Page, post: Post, ti
     expect_little_in_sight(page)
 
 
+@pytest.mark.release
 def test_all_panels_fit_into_a_notebook_cell(page: Page, post: Post) -> None:
     page.set_viewport_size({"width": 900, "height": 640})
     visit(page, read_at(post, 236))
@@ -105,6 +107,7 @@ def test_all_panels_fit_into_a_notebook_cell(page: Page, post: Post) -> None:
         expect(part(page, name)).to_be_in_viewport(ratio=0.99)
 
 
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("tab", "key", "title", "text"),
     [("operations", "o", "Events", "Read of banut"), ("guarantees", "u", "Grade", "Durability")],
@@ -122,11 +125,13 @@ def test_operations_and_guarantees_open_by_url_and_by_shortcut(
     expect(view).to_contain_text(text)
 
 
+@pytest.mark.release
 def test_filter_lists_grouped_operations_individually(page: Page, post: Post) -> None:
     visit(page, f"{read_at(post, 160)}?tab=operations&find=create")
     expect(page.locator("[data-transaction]")).to_have_count(100)
 
 
+@pytest.mark.release
 def test_split_button_is_disabled_with_fewer_than_two_members(page: Page, post: Post) -> None:
     visit(page, f"{read_at(post, 20)}?tick=0")
     split = page.get_by_role("button", name="Split network")

@@ -2,6 +2,7 @@
 
 from collections.abc import Callable
 
+import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.workbench import injected, part
 
@@ -31,6 +32,7 @@ def test_counter_operations_can_be_sent_and_appear_in_the_history(
     assert serious(page) == []
 
 
+@pytest.mark.release
 def test_consistency_level_is_chosen_by_mouse_and_keyboard(
     open_page: Callable[..., Page], run_at: Callable[..., str]
 ) -> None:
