@@ -7,7 +7,7 @@
   import Table, { type Column } from "../ui/Table.svelte";
   import type { ListEntry, Variables } from "../wire";
   import DebugHere from "./DebugHere.svelte";
-  import { debugOptionsForTurn } from "./looks";
+  import { debugOptionsForTurn, variablesToShow } from "./looks";
 
   let { run, peer }: { run: Run; peer: number } = $props();
 
@@ -29,7 +29,7 @@
   const variablesQuery = new LatestQuery<Variables>((query, signal) => readVariables(run.id, query, signal), {
     interval: REQUEST_INTERVAL_MS,
   });
-  const answer = $derived(variablesQuery.answer?.peer === peer ? variablesQuery.answer : null);
+  const answer = $derived(variablesToShow(variablesQuery.answer, peer, run.shown!.tick, run.isMoving));
 
   $effect(() => {
     const query = `peer=${peer}&after=${run.shown!.tick}`;
