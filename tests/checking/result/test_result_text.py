@@ -210,6 +210,16 @@ def test_a_pass_says_if_it_has_only_checked_for_exceptions(parts, has_note):
     assert (ONLY_CODE_CHECKED in line_of(*parts).detail) == has_note
 
 
+def test_a_pass_from_official_runs_alone_names_the_tests_whose_keys_were_not_checked():
+    missing = [replace(STOPPED, id=f"{name}.code", applies=False) for name in ("read", "update")]
+    line = line_of(graded(True), *missing, facts(**TEST))
+    assert line.headline.startswith("Passed")
+    assert "In read and update, only the course's checks" in line.detail
+    assert "not looked for damaged keys" in line.detail
+    assert "keys" not in line_of(*missing, facts(**TEST), mp1=[graded(True)]).detail
+    assert "not looked for" not in line_of(graded(True), facts(**TEST)).detail
+
+
 def test_a_pass_gives_each_warning_once_and_no_note_on_faults_that_had_an_effect():
     runs = [facts(warning=warning, **TEST) for warning in ("WARNING.", "", "WARNING.")]
     untested = guarantee("progress", None, applies=False)

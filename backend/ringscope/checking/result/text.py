@@ -19,7 +19,7 @@ from ringscope.checking.audit.ending import DoubtKind, FinalHarm
 from ringscope.checking.audit.report import ToleranceReport
 from ringscope.checking.course.report import Check, Report, RunFacts, Score
 from ringscope.checking.course.subject import Subject, describe_subjects
-from ringscope.checking.result.decision import Result, explain_pass_of_run
+from ringscope.checking.result.decision import Result, explain_pass_of_run, is_missing_run
 from ringscope.checking.result.verdict import GradingVerdict, list_applying_checks, verdict_of
 from ringscope.support.phrasing import capitalize, join_words, pluralize, verb
 
@@ -303,6 +303,15 @@ def _list_notes(result: Result) -> Iterator[str]:
     is_audited = bool(tolerance and tolerance.keys and result.cause in ("survived", "excused"))
     if not is_audited and all(check.kind == "code" for check in list_applying_checks(report)):
         yield ONLY_CODE_CHECKED
+    # Official runs of C++ give only a log, so they can show nothing but the points.
+    missing = [check for check in report.properties if is_missing_run(check)]
+    if missing:
+        names = dict.fromkeys(check.id.removesuffix(".code") for check in missing)
+        unchecked = "damaged keys or other bugs" if report.mp2.checks else "other bugs"
+        yield (
+            f"In {join_words(names)}, only the course's checks were made. Ringscope has not "
+            f"looked for {unchecked} there."
+        )
     idle_faults = [c for c in report.properties if c.guarantee == "faults" and c.passed is None]
     if idle_faults:
         yield idle_faults[0].reason
