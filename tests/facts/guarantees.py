@@ -483,10 +483,19 @@ def advice_to_restart(run, told, peer):
 
 
 @fact(
-    rf"The property does not have to hold while (?P<peers>{PEERS})(?: and (?P<more>\d+) more)? "
+    rf"(?:The property does not have to hold|A quorum of its replicas \((?P<quorum>{PEERS})\) was "
+    r"up and reachable, but Ringscope does not count a missing answer as a violation) "
+    rf"while (?P<peers>{PEERS})(?: and (?P<more>\d+) more)? "
     r"(?:is|are) down(?:, unless the node's class sets tolerates = (?P<count>\d+))?"
 )
-def too_many_peers_are_down(run, told, peers, more, count):
+def too_many_peers_are_down(run, told, quorum, peers, more, count):
+    if quorum:
+        start = told["operation"].start
+        last = told["operation"].end.tick - 1
+        available = parse_peers(quorum)
+        assert available <= set(start.replicas)
+        assert len(available) >= start.quorum
+        assert not any(run.was_down(peer, start.tick, last) for peer in available)
     down = in_scope(run, told).down
     assert parse_peers(peers) <= down
     assert len(parse_peers(peers)) + (more or 0) == len(down) == (count or len(down))

@@ -323,3 +323,23 @@ def test_request_may_wait_only_while_the_model_would_refuse_it(script, changes, 
     monkeypatch.setattr(node_progress, "waiting_kinds", lambda scenario: waiting)
     scenario = node(workload=DeclaredWorkload(Lock, ["take", "give"]), waiting=waiting)
     assert check("progress", script, scenario).statuses == {0: "unchecked", 6: "holds", **changes}
+
+
+@pytest.mark.parametrize(
+    ("faults", "has_quorum"),
+    [
+        ("97 crash 3", True),
+        ("97 crash 3; 150 crash 2", True),
+        ("97 crash 2,3", False),
+        ("97 crash 3; 105 crash 2", False),
+        ("97 crash 2,3; 105 restart 2", False),
+        ("97 crash 3; 90 begin CUT FROM 2 TO 1; 101 end", False),
+        ("97 crash 3; 90 begin CUT FROM 2 TO 1; 100 end", True),
+    ],
+)
+def test_crash_is_not_said_to_allow_a_timeout_if_a_quorum_was_left(faults, has_quorum):
+    # The replicas are peers 1, 2 and 3, and the coordinator is peer 1.
+    verdict = check("progress", f"{faults}; {TIMEOUT}", node(uses_ring=True)).last
+    assert verdict.standing == "open"
+    assert ("quorum of its replicas (peers 1 and 2)" in verdict.text) == has_quorum
+    assert ("does not have to hold" in verdict.text) != has_quorum

@@ -32,7 +32,7 @@ from ringscope.checking.properties.property import (
 )
 from ringscope.checking.properties.waiters import Waiters, waiting_kinds
 from ringscope.events import AnyEvent, OperationAnsweredLate, OperationEnded, OperationStarted
-from ringscope.support.phrasing import pluralize
+from ringscope.support.phrasing import peer_set, pluralize
 
 #: A group of operations: those on one key, those through one peer, all writes, or one kind.
 type _Group = tuple[Literal["key", "peer", "writes", "kind"], str]
@@ -106,6 +106,8 @@ class Progress(FaultFreeProperty):
         # By key, the operations that have timed out since the key's last answer.
         self._unanswered: dict[str, list[OperationStarted]] = {}
         self._logged: dict[int, OperationEnded] = {}  # The timeouts with a line, by transaction.
+        # By the transaction of a timeout, the replicas that could answer, if they were a quorum.
+        self._quorums: dict[int, list[int]] = {}
         self._silences: dict[_Group, _Silence] = {}
         self._starved: dict[_Group, Verdict] = {}
         self._waiting = context.scenario.capabilities.waiting
@@ -185,7 +187,7 @@ class Progress(FaultFreeProperty):
                 f"The {self._describe_end(op)}, and no operation on this key has been answered "
                 "since then."
             )
-            return _verdict_about(op, "open", "timeout", f"{text} {self._describe_when_due()}")
+            return _verdict_about(op, "open", "timeout", f"{text} {self._describe_why_open(op)}")
         if op := next(filterfalse(self._has_to_wait, pending), None):
             return _verdict_about(
                 op, "open", "waiting-client", f"The {_name(op)} is still waiting for an answer."
@@ -223,6 +225,32 @@ class Progress(FaultFreeProperty):
         has_failed = end is not None and end.logged == "fail"
         return f"{_name(op)} {'was logged as failed' if has_failed else 'timed out'}"
 
+    def _describe_why_open(self, op: OperationStarted) -> str:
+        """Say why the timeout of `op` is no violation.
+
+        A crash does not allow a timeout if a quorum is left. The timeout still proves no bug,
+        because the coordinator may have been replacing the replica.
+        """
+        quorum = self._quorums.get(op.transaction)
+        down = self.context.too_many_down()
+        if not (quorum and down):
+            return self._describe_when_due()
+        return (
+            f"A quorum of its replicas ({peer_set(quorum)}) was up and reachable, "
+            f"but Ringscope does not count a missing answer as a violation while {down}."
+        )
+
+    def _list_available_replicas(self, op: OperationStarted) -> list[int]:
+        """Return the replicas that have been running and reachable since `op` began."""
+        presence = self.context.presence
+        obstacles = [obstacle for obstacle in self.context.obstacles if obstacle.cleared > op.tick]
+        return [
+            peer
+            for peer in op.replicas
+            if peer in presence.running and presence.incarnations[peer].started < op.tick
+            if not any(obstacle.is_between(op.coordinator, peer) for obstacle in obstacles)
+        ]
+
     def _describe_when_due(self) -> str:
         due = self.fault_free_since() + self.patience
         return (
@@ -245,6 +273,9 @@ class Progress(FaultFreeProperty):
             self._logged[op.transaction] = end
         if self._answered.get(("key", op.key), -1) < op.tick:
             self._unanswered.setdefault(op.key, []).append(op)
+            available = self._list_available_replicas(op)
+            if len(available) >= op.quorum:
+                self._quorums[op.transaction] = available
         if op.kind in self._waiting:
             self._late[op.transaction] = op
         if end.logged == "unclear" or not self._is_due(op.tick):
