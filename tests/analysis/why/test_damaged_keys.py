@@ -134,6 +134,11 @@ def test_key_that_is_unreadable_without_repair_names_its_last_holder():
     explanation = explain(run, WhyKey("tea"))
     assert f"After tick 219, peer {holder} had 'hot'." in repr(explanation)
     assert explanation.without == ("AT 120 FAIL REPLICAS 2 tea",)
+    # The last tick of the run is 219.
+    assert explanation.headline.endswith(
+        f". From tick 120 on, only peer {holder} had key tea, and no other peer got a copy in "
+        "99 ticks."
+    )
 
 
 def test_lost_key_of_a_store_that_hides_its_copies_is_explained():

@@ -13,9 +13,12 @@ from tests.analysis.why.random_questions import SOLUTION, edited_node, false_fac
 
 from ringscope.analysis.why.detection import WhyDetection
 from ringscope.analysis.why.explanation import SCREEN_WORDS, words_in
+from ringscope.analysis.why.facts.code import ReplicasLogged
+from ringscope.analysis.why.facts.headline import Headline
 from ringscope.analysis.why.operation import WhyOperation
 from ringscope.analysis.why.violation import WhyProperty
 from ringscope.cli import main
+from ringscope.events import OperationEnded
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.scenario import parse_scenario
 from ringscope.simulation.scenario.with_node import node_code, parse_with_node
@@ -116,6 +119,14 @@ def test_late_failure_of_cpp_is_named_and_the_right_count_gets_no_cause(tmp_path
     explanation = checked(text, WhyOperation(2), code)
     assert explanation.headline == "Peers 5 and 7 crashed, so the read got no answer in time."
     assert "The code reported a failure at tick 16" in repr(explanation)
+
+
+@pytest.mark.parametrize(("agreed", "is_named"), [([1], False), ([1, 5], True)])
+def test_quorum_that_has_logged_success_stands_beside_the_missing_answer(agreed, is_named):
+    logged = ReplicasLogged(133, (10,), 2, "pen", agreed, (), (), (4,), quorum=2)
+    ended = OperationEnded(133, 2, "delete", "pen", None, 10, "timeout", 0, 0)
+    text = Headline([logged], [], [], {}, ended=ended).text
+    assert ("quorum of the replicas (peers 1 and 5)" in text) == is_named
 
 
 @needs_cpp

@@ -5,6 +5,7 @@ from collections.abc import Iterator, Sequence
 from functools import cached_property
 
 import msgspec
+from msgspec.structs import replace
 
 from ringscope.analysis.why.causes import (
     CauseTracker,
@@ -34,6 +35,7 @@ from ringscope.analysis.why.facts.clients import (
 from ringscope.analysis.why.facts.keys import (
     DAMAGE_WORDS,
     AuditRead,
+    CopiesNotRestored,
     CopiesUnseen,
     KeyDamaged,
     name_key,
@@ -117,6 +119,9 @@ def _explain_damage(rerun: Rerun, audits: KeyAudits, damaged: KeyDamaged) -> Exp
         history.write_steps(),
         list(missed.steps())[-_MISSING:],
     )
+    if damaged.damage in ("lost", "unanswered") and (shortage := history.find_shortage()):
+        # The headline states this fact, so the short form does not repeat it.
+        steps.append(replace(new_step(shortage, "missing"), importance="detail"))
     steps += as_essential([new_step(history.holders())])
     read = _describe_read(rerun, damaged, audits.checked_keys()[key].read)
     answer: list[AnyFact] = [damaged]
@@ -237,6 +242,24 @@ class _KeyHistory:
         if self._rerun.scenario.code and not self._changes:
             return CopiesUnseen(self._last, (), self._key)
         return self._holders_after(self._last)
+
+    def find_shortage(self) -> CopiesNotRestored | None:
+        """State since when the same peers, fewer than the replicas, have been the only holders."""
+        scenario = self._rerun.scenario
+        holders: list[int] = []
+        since = 0
+        most_holders = 0
+        for tick, held in self._held_by_tick.items():
+            peers = sorted(peer for peer, value in held.items() if value is not None)
+            if peers != holders:
+                holders = peers
+                since = tick
+                most_holders = max(most_holders, len(peers))
+        # If we have never seen all copies, the code may keep some where we cannot see them.
+        is_short = 0 < len(holders) < scenario.replicas <= most_holders
+        if not (scenario.capabilities.uses_ring and is_short and since < self._last):
+            return None
+        return CopiesNotRestored(self._last, holders, self._key, since)
 
     def _holders_after(self, tick: int) -> KeyHolders:
         changed = max((other for other in self._held_by_tick if other <= tick), default=None)

@@ -211,6 +211,14 @@ def logged_failure(claim, run):
     return end is not None and (end.outcome == "failure" or end.logged == "fail")
 
 
+@effect(r"a quorum of the replicas \((.*)\) had logged success")
+def quorum_logged(claim, run, peers):
+    fact = claim.find("ReplicasLogged")
+    check(fact, run)
+    assert numbers_in(peers) == sorted(fact.agreed)
+    return len(fact.agreed) >= run.started[fact.transaction].quorum
+
+
 @effect(rf"the coordinator stopped, and {_ASKED} got no answer")
 def coordinator_lost(claim, run):
     return has_outcome(claim, run, "lost")
@@ -404,6 +412,13 @@ def damaged_key(claim, run, key, damage):
     if run is claim.run:
         return keys.has_damage(run, key, tick, _DAMAGES[damage])
     return not keys.is_intact(run, key, tick)
+
+
+@effect(r"(from tick \d+ on, only .* had .*, and no other peer got a copy in .*)")
+def copies_not_restored(claim, run, clause):
+    fact = claim.find("CopiesNotRestored")
+    check(fact, run)
+    return fact.text == f"{clause}."
 
 
 @effect(rf"([\d,]+) keys are ((?:{_DAMAGE}|, | or )+) \((.*)\)")

@@ -98,6 +98,19 @@ def _(fact, run, refs=()):
     assert all(event.tick > fact.tick for event in run.of(e.CopyStored, key=fact.key))
 
 
+@of(keys.CopiesNotRestored)
+def _(fact, run, refs=()):
+    def holders_after(tick):
+        return {peer for peer, copy in run.copies(fact.key, tick).items() if copy.value is not None}
+
+    stored = {event.tick for event in run.of(e.CopyStored, key=fact.key)}
+    later = {tick for tick in stored if fact.since <= tick <= fact.tick}
+    assert all(holders_after(tick) == {*fact.peers} for tick in {fact.since, *later, fact.tick})
+    assert holders_after(fact.since - 1) != {*fact.peers}
+    most = max(len(holders_after(tick)) for tick in stored if tick < fact.since)
+    assert 0 < len(fact.peers) < run.scenario.replicas <= most
+
+
 @of(keys.KeysOtherwise)
 def _(fact, run, refs=()):
     were_done(fact, run, fact.lines)

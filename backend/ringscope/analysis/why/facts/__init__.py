@@ -57,6 +57,7 @@ AnyFact = (
     | keys.KeyDamaged
     | keys.AuditRead
     | keys.CopiesUnseen
+    | keys.CopiesNotRestored
     | keys.KeysOtherwise
     | store.RoundBegan
     | store.ReplicasReplied

@@ -34,7 +34,7 @@ from ringscope.analysis.why.facts.incidents import (
     NoFaultYet,
     PeersChanged,
 )
-from ringscope.analysis.why.facts.keys import KeyDamaged, KeysOtherwise
+from ringscope.analysis.why.facts.keys import CopiesNotRestored, KeyDamaged, KeysOtherwise
 from ringscope.analysis.why.facts.membership import (
     DetectionJudged,
     ListState,
@@ -56,6 +56,7 @@ from ringscope.support.phrasing import (
     join_words,
     name_peers,
     number_word,
+    peer_set,
     pluralize,
 )
 
@@ -99,6 +100,18 @@ class Headline(NamedTuple):
     @property
     def text(self) -> str:
         """The headline. If `self.facts[0]` is no effect, the headline is simply its text."""
+        return " ".join(filter(None, [self._describe_cause_and_effect(), self._qualification()]))
+
+    def _qualification(self) -> str:
+        """Return a fact without which a fault would seem to explain everything, or ""."""
+        if shortage := self._find(CopiesNotRestored):
+            return shortage.text
+        logged = self.facts[0]
+        if isinstance(logged, ReplicasLogged) and len(logged.agreed) >= logged.quorum:
+            return f"A quorum of the replicas ({peer_set(logged.agreed)}) had logged success."
+        return ""
+
+    def _describe_cause_and_effect(self) -> str:
         first = self.facts[0]
         fact = first.detail if isinstance(first, OperationBehind) else first
         effect = self._effect(fact)

@@ -83,6 +83,20 @@ class CopiesUnseen(Fact, frozen=True):
         )
 
 
+class CopiesNotRestored(Fact, frozen=True):
+    """From tick `since` to `tick`, only `peers` had `key`, which once had all of its replicas."""
+
+    key: str
+    since: int
+
+    @property
+    def text(self) -> str:
+        return (
+            f"From tick {self.since} on, only {peer_list(self.peers)} had {name_key(self.key)}, "
+            f"and no other peer got a copy in {pluralize(self.tick - self.since, 'tick')}."
+        )
+
+
 class KeysOtherwise(Fact, frozen=True):
     """The audit finds these `keys` damaged. Without the scenario `lines`, it finds them intact.
 
