@@ -7,7 +7,7 @@ from xml.etree import ElementTree
 
 import msgspec
 import pytest
-from tests.peers.cpp.conftest import SOLUTION, compiler, edited  # noqa: F401
+from tests.peers.cpp.conftest import compiler, edited  # noqa: F401
 
 import ringscope as rs
 from ringscope.simulation.inputs import RunInputs
@@ -157,7 +157,10 @@ def test_a_file_without_expectations_gets_a_note_and_no_points(invoke):
 @pytest.mark.slow
 def test_the_shipped_suite_passes_correct_stores_and_fails_each_planted_bug(invoke):
     assert invoke("new", "suite", "copy").exit_code == 0
-    correct = rs.grade("suite", node=["built-in", "store", SOLUTION]).suite
+    # Our solution returns the value of the second reply. A correct one waits for two equal values.
+    cpp = edited(Path("mp2"), old="ok ? open.yes", new="ok ? open.votes[value]")
+    edited(cpp, "MP2Node.h", "int began, yes, no;", "int began, yes, no; map<string, int> votes;")
+    correct = rs.grade("suite", node=["built-in", "store", cpp]).suite
     assert [(store.outcome, store.points) for store in correct.stores] == [("passed", 100)] * 3
     buggy = rs.grade("copy", node=[f"{name}.py" for name in BUGS]).suite
     assert all(store.points < 100 for store in buggy.stores)
