@@ -20,7 +20,7 @@ _FUNCTION_UNKNOWN = {
         defects.KEY_MISSING, defects.COPY_ERASED, defects.COPY_NOT_KEPT, defects.COPIES_LOGGED,
         defects.REPEATED_REPLIES, defects.SHARED_NUMBER, defects.WRONG_KIND, defects.WRONG_KEY,
         defects.WRONG_VALUE, defects.NOT_CARRIED, defects.LEFT_OUT, defects.REFUSED,
-        defects.WRONG_JOINED, defects.WRONG_REMOVED,
+        defects.WRONG_JOINED, defects.WRONG_REMOVED, defects.NO_HEARTBEATS,
     )
 }  # fmt: skip
 #: Defects that often show in a logging helper. Only a trace shows which function chose the result.

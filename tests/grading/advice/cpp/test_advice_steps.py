@@ -53,7 +53,7 @@ IN_MP1 = {
         ("  heartbeat++;", "  heartbeat = ++memberNode->heartbeat;\n"
          f"  for (auto &entry : list) entry.heartbeat++, entry.timestamp = {NOW};")),
     "single.join sent no-heartbeats": (
-        "only to itself", "::nodeLoopOps",
+        "only to itself", "",
         ("list[rand() % list.size()].id", "memberNode->addr.id()")),
     "single.accuracy sent not-carried": (
         "that number is not in the GOSSIP", "",
@@ -152,7 +152,7 @@ IN_MP2 = {
         "When the key was created, peer", "::updateRing",
         ("  sort(ring.begin(), ring.end());", "")),
     "read.3.2 sent stale-ring": (
-        "but it is still in the ring", "::updateRing",
+        "but it is still in the ring", "",
         ("if (ring.size() == member->memberList.size())", "if (ring.size() == 10)")),
     "read.1 stored read-not-handled": (
         "does not log or send", "",
@@ -163,6 +163,11 @@ IN_MP2 = {
     "read.1 stored wrong-copy": (
         "for that key, but the correct value is", "",
         ("table[key] = value;", "table[key] = key;")),
+    "update.5 stored wrong-copy": (
+        "although the key did not exist", "",
+        ("void MP2Node::serve(", "bool has(HashTable *ht, MessageType type, string key) {\n"
+         "  return type == UPDATE || ht->hashTable.count(key);\n}\nvoid MP2Node::serve("),
+        ("type == CREATE || table.count(key)", "type == CREATE || has(ht, type, key)")),
     "create.1 answered no-replies": ("sends no reply", "", (REPLY, "")),
     "create.1 answered replies-astray": (
         "sends REPLY to", "id, REPLY", ("send(from, id, REPLY", "send(member->addr, id, REPLY")),
@@ -184,7 +189,7 @@ IN_MP2 = {
     "create.1 counted shared-number": (
         "is also used for", "", ("pending[++g_transID]", "pending[g_transID]")),
     "delete.2 logged no-refusal": (
-        "It should call logDeleteFail", "::serve",
+        "It should call logDeleteFail", "",
         ("  report(false, ok,", "  if (ok) report(false, ok,")),
     "delete.2 logged false-success": (
         "does not have the key", "type != READ ||",
@@ -199,7 +204,7 @@ IN_MP2 = {
         "but the correct value is", 'open.key, ""',
         ("open.type, open.key, value", 'open.type, open.key, ""')),
     "create.1 logged repeated-results": (
-        "and again at tick", "::count", ("  pending.erase(id);", "")),
+        "and again at tick", "", ("  pending.erase(id);", "")),
     "create.1 logged copies-logged": (
         "does not belong to any client operation", "",
         ("if (id == REPAIR) return;",

@@ -44,12 +44,12 @@ IN_MP1 = {
         "so the `return` at", "if (heartbeat > 90)",
         (LOOP, f"  if (heartbeat > 90) return tell(list[rand() % 9].id, GOSSIP);\n{LOOP}")),
     "search that finds nothing": (
-        "The variable in this condition is set in", "::nodeLoopOps",
+        "The variable in this condition is set in", "",
         (f"{LOOP}    if ({AGE} > TREMOVE) {{\n",
          "  auto old = find_if(list.begin(), list.end(), [](MemberListEntry) { return 0; });\n"
          "  if (old != list.end()) {\n    size_t i = old - list.begin();\n")),
     "loop that skips the failed peer": (
-        "may be correct", "::nodeLoopOps", *before_the_timeout("if (list[i].id == 10) continue;")),
+        "may be correct", "", *before_the_timeout("if (list[i].id == 10) continue;")),
     "heartbeat stored in a copy": (
         "changes only a copy", "for (auto entry",
         ("auto &entry : memberNode->memberList)\n    if (entry.id",

@@ -235,21 +235,17 @@ class _TracedStep:
             return with_sentence(cause, sentence, earlier.statement if is_faulty else None)
         if not operands and (source := self._flow.find_assignment(guard)):
             sentence = f"The variable in this condition is set in {cite(source, self._code)}."
-            if self._step.logger and not conditions.is_lookup(branch):
-                cause = replace(cause, function=guard.function)
-            return with_sentence(cause, sentence)
+            # The value may come from any function that this statement calls.
+            return with_sentence(replace(cause, function=""), sentence)
         return None
 
     def _explain_plausible_condition(self, cause: Cause, branch: Branch) -> Cause:
-        """Explain a condition that may only have got wrong values."""
-        function = branch.statement.function
+        """Explain a condition that may only have got wrong values.
+
+        Any function could have stored these values, so the heading names none.
+        """
+        cause = replace(cause, function="")
         increments = self._find_increments(branch)
-        if conditions.is_lookup(branch):  # Any function could have stored what the search misses.
-            cause = replace(cause, function="")
-        elif cause.function or self._step.logger:
-            updaters = {statement.function for statement in increments}
-            is_counted_elsewhere = cause.link == "counted" and updaters != {function}
-            cause = replace(cause, function="" if is_counted_elsewhere else function)
         sentence = "This condition itself may be correct, and other code may be wrong or missing."
         return self._explain_copy(cause, increments) or with_sentence(cause, sentence)
 

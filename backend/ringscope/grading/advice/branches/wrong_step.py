@@ -231,9 +231,8 @@ class _LogCall:
         )
         if is_faulty:
             return with_sentence(self._cause, sentence, guard.statement)
-        # A correct timeout only reveals what other code has left undone.
-        function = "" if conditions.is_about_time(guard) else guard.statement.function
-        return with_sentence(replace(self._cause, function=function), f"{sentence} {note}")
+        # A correct condition only reveals what other code has done wrong, in any function.
+        return with_sentence(replace(self._cause, function=""), f"{sentence} {note}")
 
     def _with_origin(self, subject: str, origin: Origin, *, is_faulty: bool) -> Cause:
         source = cite(origin.statement, self._code)

@@ -168,8 +168,10 @@ def find_log_defect(trace: OperationTrace) -> LossCause | None:
         if wrong := _find_wrong_line(trace, request.target, lines):
             line, defect, comment = wrong
             finding = f"{_gets(trace, request)}, and logs {quote_line(line.line)}, {comment}."
+            # A line that truly reports a wrong table does not show which code changed the table.
+            location = "" if defect.step == "stored" else run.logger(line)
             return LossCause(
-                defect, finding, evidence=[line], peers=[request.target], location=run.logger(line)
+                defect, finding, evidence=[line], peers=[request.target], location=location
             )
     return None
 
