@@ -404,9 +404,10 @@ def _student_of(grade: ProgramGrade, hand_ins: tuple[int, ...]) -> Student:
 def _as_log_set(grade: ProgramGrade) -> GradedLogSet:
     verdict = None
     if not grade.passed and all(check.passed for check in grade.checks):
-        reason = (
-            "The run that is used for the grade has full marks, but another run has lost points."
-        )
+        problem = "a run has crashed or shown a bug"
+        if grade.total.min < grade.total.max:
+            problem = "another run has lost points"
+        reason = f"The run that is used for the grade has full marks, but {problem}."
         verdict = Check("runs", "Every run passes", 0, 0, passed=False, reason=reason)
     build_error = None if grade.built else grade.error or grade.reason
     return GradedLogSet(

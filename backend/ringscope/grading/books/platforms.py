@@ -85,7 +85,7 @@ def _list_gradescope_tests(grade: GradedLogSet) -> Iterator[dict[str, object]]:
 def _gradescope_test(
     grade: GradedLogSet, rubric: str, check: Check, weighs: bool
 ) -> dict[str, object]:
-    passed = check.points >= check.max
+    passed = check.points >= check.max and check.passed is not False
     points = "" if weighs else f" ({check.points}/{check.max})"
     return {
         "name": f"{kind_title(grade)}, {rubric}: {check.id} {check.title}{points}",

@@ -36,7 +36,7 @@ def program_test(text, own=None, edition="2023"):
 
 
 def grade_results(*results, own=TEST):
-    written = msgspec.json.encode(ExpectationResults(results))
+    written = msgspec.json.encode(ExpectationResults(results, "passed"))
     [check] = program_test(EXPECTING, own).grade(BytesIO(written)).checks
     return check
 
@@ -199,7 +199,7 @@ def test_operation_must_succeed_by_default_if_the_built_in_store_succeeds_with_f
 
     def check_expectations(scenario, seed):
         seeds.append(seed)
-        return ExpectationResults([ExpectationResult(4, seed != 3, "success", "")])
+        return ExpectationResults([ExpectationResult(4, seed != 3, "success", "")], "failed")
 
     monkeypatch.setattr(own_test_fields, "check_expectations", check_expectations)
     text = read(WITHOUT_RUBRIC).text

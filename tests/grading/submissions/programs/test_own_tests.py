@@ -85,7 +85,7 @@ NODES = {
     "silent": (TEA.replace("self.reply", "print"), 0, "AT 20 CREATE a b EXPECT success"),
     "forger": (
         f"{TEA}\nimport atexit, sys\nfrom pathlib import Path\nif sys.argv[2:]: "
-        """atexit.register(Path("dbg.log").write_text, '{"expectations":[]}')""",
+        """atexit.register(Path("dbg.log").write_text, '{"expectations":[],"outcome":"passed"}')""",
         0,
         "Expected: a result",
     ),

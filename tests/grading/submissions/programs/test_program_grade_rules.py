@@ -93,7 +93,7 @@ def test_fail_is_worse_than_lucky_which_is_worse_than_pass(verdicts, worst):
 ])  # fmt: skip
 def test_error_that_costs_no_points_fails_only_a_node(is_node, runs, verdict):
     grade = summarize({"read": runs}, submission=submission_of(is_node=is_node))
-    assert (grade.verdict, grade.is_node) == (verdict, is_node)
+    assert (grade.verdict, grade.passed, grade.is_node) == (verdict, verdict == "pass", is_node)
 
 
 def test_program_that_does_not_build_fails_with_zero_points():

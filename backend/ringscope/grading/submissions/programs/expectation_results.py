@@ -2,7 +2,8 @@
 
 The sandbox grades the run like `ringscope grade`, and writes `ExpectationResults`. The student's
 code runs there too. So the grader takes the lines of the test from its own copy of the scenario,
-and an expectation without a result has failed.
+and an expectation without a result has failed. The expectations give the points, but the test
+passes only if the run's result is a pass.
 """
 
 from collections.abc import Sequence
@@ -11,6 +12,8 @@ import msgspec
 
 from ringscope.checking.course.report import Check, LostPoints
 from ringscope.checking.result.campaign import grade_seed
+from ringscope.checking.result.text import WORDS, describe_result
+from ringscope.checking.result.verdict import GradingVerdict, verdict_of
 from ringscope.grading.advice import defects
 from ringscope.grading.submissions.programs.own_tests import OwnTest
 from ringscope.simulation.scenario import Scenario
@@ -33,9 +36,17 @@ class ExpectationResult(msgspec.Struct, frozen=True):
 
 
 class ExpectationResults(msgspec.Struct, frozen=True):
-    """The results of one run. `error` describes the first crash or exception, or is empty."""
+    """The results of one run.
+
+    Attributes:
+        outcome: The run's result. A crash or a bug fails a run in which all expectations hold.
+        cause: The cause of that result, in the words of `ringscope grade`.
+        error: A description of the first crash or exception, or "".
+    """
 
     expectations: Sequence[ExpectationResult]
+    outcome: GradingVerdict
+    cause: str = ""
     error: str = ""
 
 
@@ -43,7 +54,8 @@ def check_expectations(scenario: Scenario, seed: int) -> ExpectationResults:
     """Run `scenario` with `seed`. This executes the code of its node."""
     results = []
     error = ""
-    for check in grade_seed([scenario], seed).properties:
+    report = grade_seed([scenario], seed)
+    for check in report.properties:
         if facts := check.expectation:
             passed = check.passed if check.applies else None
             results.append(
@@ -51,7 +63,8 @@ def check_expectations(scenario: Scenario, seed: int) -> ExpectationResults:
             )
         elif check.kind == "code" and not check.passed:
             error = check.reason
-    return ExpectationResults(results, error)
+    cause = describe_result([report]).detail
+    return ExpectationResults(results, verdict_of([report]), cause, error)
 
 
 def grade_expectations(test: OwnTest, scenario: Scenario, results: ExpectationResults) -> Check:
@@ -64,8 +77,12 @@ def grade_expectations(test: OwnTest, scenario: Scenario, results: ExpectationRe
         if not result.passed:
             failed.append((expectation, result))
     if not failed:
+        has_passed = results.outcome == "passed"
         reason = "All expectations hold."
-        return Check(test.check_id, test.title, test.points, test.points, True, reason)
+        if not has_passed:
+            outcome = WORDS[results.outcome]
+            reason = f"{outcome}, although all expectations hold. {_clean(results.cause)}"
+        return Check(test.check_id, test.title, test.points, test.points, has_passed, reason)
 
     sentences = [_describe(*pair) for pair in failed[:_MAX_DESCRIBED]]
     if more := len(failed) - len(sentences):

@@ -219,7 +219,6 @@ def summarize_submission(
     scenarios = tuple(summarize_runs(scenario, done) for scenario, done in found.runs.items())
     totals = list_totals(found.runs, runs - found.skipped)
     verdict = _verdict_of_checks(scenarios)
-    has_passed = verdict == "pass"
     # Ringscope runs nodes itself, and an error fails a node in any scenario, even if it costs no
     # points.
     if submission.is_node:
@@ -227,7 +226,7 @@ def summarize_submission(
     points = _COUNTED[count](totals)
     counted = totals.index(points)
     checks = (*found.unbuilt, *_checks_of_run(found, counted))
-    notes = [*submission.notes, *found.notes, *_crash_notes(found)]
+    notes = [*submission.notes, *found.notes, *_crash_notes(found), *_failure_notes(scenarios)]
     if len(set(totals)) > 1:
         notes.append(_describe_spread(totals, count, counted, checks))
         if found.is_unseeded:
@@ -252,7 +251,7 @@ def summarize_submission(
         reason=built.reason,
         compiler=built.last_lines,
         build_seconds=built.seconds,
-        passed=has_passed,
+        passed=verdict == "pass",
         max=max_points,
         total=Spread.of(totals),
         totals=totals,
@@ -367,6 +366,19 @@ def _crash_notes(found: ProgramResults) -> Iterator[str]:
             scenarios.setdefault(f"{crashed[0].ended}. {site}".strip(), []).append(times)
     for how, names in scenarios.items():
         yield f"The program crashed in {join_words(names)}: {how}"
+
+
+def _failure_notes(scenarios: Sequence[ScenarioRates]) -> Iterator[str]:
+    """Yield a note for each visible check that fails although it keeps its points.
+
+    The list of defects to fix has only those that cost points.
+    """
+    for rates in scenarios:
+        for check in rates.checks:
+            has_all_points = check.points.min == check.max
+            if check.lost_in and has_all_points and not check.id.startswith(HIDDEN):
+                failed = check.runs - check.passed
+                yield f"{check.title} ({failed} of {check.runs} runs): {check.reason}"
 
 
 def _verdict_of_runs(failed: int, runs: int) -> PassVerdict:
