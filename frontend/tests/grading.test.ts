@@ -8,6 +8,8 @@ import {
   assignmentsIn,
   lostChecks,
   pointsOf,
+  countSubmitted,
+  describeRubric,
   scenarioOf,
   shortNames,
   submissionOfReplay,
@@ -59,6 +61,17 @@ describe("submissions", () => {
       [1, "ada", 2],
       [2, "ada", 1],
     ]);
+  });
+
+  it("do not include an excused student who has submitted nothing", () => {
+    const corrected = logSet("ada", { uncorrected: logSet("ada") });
+    const excused = logSet("eve", { official: null, uncorrected: logSet("") });
+    expect(countSubmitted(submissionsOf([logSet("bob"), corrected, excused]))).toBe(2);
+  });
+
+  it("are not called official if they have a test of the staff", () => {
+    const ofStaff = submissionsOf([logSet("ada", { official: section([check("hidden.repair")]) })]);
+    expect([three, ofStaff].map((all) => describeRubric("official", all).title)).toEqual(["Official", "Tests"]);
   });
 
   it("contain the error if they could not be graded", () => {

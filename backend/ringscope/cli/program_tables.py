@@ -158,11 +158,11 @@ def _show_class(console: Console, book: "GradeBook") -> None:
         if not (grade.doubt or grade.is_superseded or grade.is_excused)
     )
     spread = ", ".join(f"{points:g} ({n}×)" for points, n in sorted(counts.items(), reverse=True))
-    built = sum(grade.built for grade in grades)
+    # After a correction, the table lists people, even those who have submitted nothing.
+    submissions = pluralize(len(book.grades), "submission")
+    built = sum(grade.built for grade in book.grades)
     counted = f" of each submission's {grades[0].counted} run" if book.runs > 1 else ""
-    console.print(
-        f"{len(grades)} submissions, {built} of them built successfully. Points{counted}: {spread}"
-    )
+    console.print(f"{submissions}, {built} of them built successfully. Points{counted}: {spread}")
 
 
 def _name_decision(book: "GradeBook", grade: "ProgramGrade") -> str:

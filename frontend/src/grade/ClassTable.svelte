@@ -6,7 +6,7 @@
     type Assignment,
     lostChecks,
     type Rubric,
-    RUBRICS,
+    describeRubric,
     scenarioOf,
     sectionOf,
     type Submission,
@@ -107,7 +107,7 @@
           {@render heading("name", "Submission")}
           {#each sections as { kind, rubric } (kind + rubric)}{@render heading(
               `${kind}.${rubric}`,
-              RUBRICS[rubric].title,
+              describeRubric(rubric, submissions).title,
               true,
             )}{/each}
           {@render heading("lost", `Lost checks, ${route.rubric}`)}

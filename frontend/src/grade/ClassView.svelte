@@ -2,7 +2,14 @@
   /** The results of a whole class: a histogram of points, the checks failed most often, and a table of submissions. */
   import type { GradeRoute } from "../routing/routes";
   import { router } from "../routing/router.svelte";
-  import { assignmentsIn, type Rubric, RUBRICS, sectionOf, type Submission } from "../run/submissions";
+  import {
+    assignmentsIn,
+    countSubmitted,
+    type Rubric,
+    describeRubric,
+    sectionOf,
+    type Submission,
+  } from "../run/submissions";
   import { formatCount, plural } from "../run/phrasing";
   import type { LogGrading } from "../wire";
   import Account from "./Account.svelte";
@@ -40,7 +47,7 @@
 
 <div class="apart top">
   <div>
-    <h1 class="headline">{plural(submissions.length, "submission")}</h1>
+    <h1 class="headline">{plural(countSubmitted(submissions), "submission")}</h1>
     {#if rules}<p class="quiet">{rules}</p>{/if}
     {#if ungradedCount}<p class="quiet">
         {formatCount(ungradedCount)} of them could not be graded. Their rows say why.
@@ -60,14 +67,14 @@
     <div class="apart">
       <div>
         <h2 id="overview-title">Class, {rubric} rubric{route.words ? `, ${found.length} filtered rows` : ""}</h2>
-        <p class="quiet small">{RUBRICS[rubric].words}</p>
+        <p class="quiet small">{describeRubric(rubric, submissions).words}</p>
         {#if rubrics.length > 1}<StrictCanGiveMore />{/if}
       </div>
       {#if rubrics.length > 1}
         <div class="row" role="group" aria-label="Rubric">
           {#each rubrics as name (name)}
             <button aria-pressed={rubric === name} onclick={() => router.replaceOptions({ rubric: name })}>
-              {RUBRICS[name].title}
+              {describeRubric(name, submissions).title}
             </button>
           {/each}
         </div>

@@ -4,7 +4,7 @@
   import { type GradeRoute, gradeRoute, IS_SITE } from "../routing/routes";
   import { link } from "../routing/router.svelte";
   import { readGrading, ApiError } from "../run/api";
-  import { submissionsOf } from "../run/submissions";
+  import { countSubmitted, submissionsOf } from "../run/submissions";
   import NeedsServer from "../ui/NeedsServer.svelte";
   import Header from "../ui/Header.svelte";
   import ErrorPanel from "../ui/ErrorPanel.svelte";
@@ -60,7 +60,9 @@
       staff.opened = { route: { ...route, submission: null }, submissions };
   });
   const onchange = (changed: LogGrading) => (grading = upload.newest = changed);
-  const title = $derived(chosen?.name ?? (submissions.length ? `${submissions.length} submissions` : "Grade logs"));
+  const title = $derived(
+    chosen?.name ?? (submissions.length ? `${countSubmitted(submissions)} submissions` : "Grade logs"),
+  );
 </script>
 
 <svelte:head><title>{title} · Ringscope</title></svelte:head>

@@ -6,11 +6,12 @@
     ASSIGNMENTS,
     byLog,
     ASSIGNMENT_IDS,
+    countSubmitted,
     type LogChecks,
     lostChecks,
     pointsOf,
     type Rubric,
-    RUBRICS,
+    describeRubric,
     SCENARIOS,
     type Submission,
   } from "../run/submissions";
@@ -63,13 +64,13 @@
   {const points = $derived(pointsOf(submission, name)!)}
   {const lost = $derived(lostChecks(submission, name).length)}
   <span class="rubric">
-    <strong>{RUBRICS[name].title}</strong>
+    <strong>{describeRubric(name, [submission]).title}</strong>
     <span class="points"><strong>{points.total}</strong> <span class="quiet">/ {points.max}</span></span>
     <span class="small quiet">
       {isCorrected && name === gradedRubrics[0]
         ? "corrected by staff"
         : lost
-          ? `${plural(lost, "check")} lost points`
+          ? `${plural(lost, "check")} ${points.total < points.max ? "lost points" : "failed"}`
           : "no points lost"}
     </span>
   </span>
@@ -112,7 +113,7 @@
   <nav class="row small" aria-label="Submissions">
     {#if staff.opened && index >= 0}
       {const classRoute = $derived({ ...staff.opened.route, rubric: route.rubric })}
-      <a {...link(classRoute)}>All {classmates.length} submissions</a>
+      <a {...link(classRoute)}>All {countSubmitted(classmates)} submissions</a>
       {#each neighbours as [word, other] (word)}
         {#if other}<a {...link(submissionRoute(other, classRoute))}>{word}: {other.name}</a>{/if}
       {/each}
@@ -150,13 +151,13 @@
     <Tabs
       label="Rubric"
       panel="checks"
-      tabs={gradedRubrics.map((name) => [name, RUBRICS[name].title] as const)}
+      tabs={gradedRubrics.map((name) => [name, describeRubric(name, [submission]).title] as const)}
       chosen={shown}
       cards={rubric}
       onchoose={(name) => router.replaceOptions({ rubric: name })}
     />
     <div class="stack box checks" role="tabpanel" id="checks" aria-labelledby="checks-{shown}">
-      <p class="quiet">{RUBRICS[shown].words}</p>
+      <p class="quiet">{describeRubric(shown, [submission]).words}</p>
       {#if !isCorrected && gradedRubrics.length > 1 && pointsOf(submission, "strict")!.total > pointsOf(submission, "official")!.total}<StrictCanGiveMore
         />{/if}
       {#if !lostChecks(submission, shown).length && sets.every((set) => set[shown]!.total >= set[shown]!.max)}

@@ -9,7 +9,11 @@ export const ASSIGNMENTS: Record<Assignment, string> = {
   mp1: "Assignment 1 · membership",
   mp2: "Assignment 2 · key-value store",
 };
-export const RUBRICS: Record<Rubric, { readonly title: string; readonly words: string }> = {
+interface RubricText {
+  readonly title: string;
+  readonly words: string;
+}
+const RUBRICS: Record<Rubric, RubricText> = {
   official: { title: "Official", words: "The result of the course's grader, check by check." },
   strict: {
     title: "Strict",
@@ -17,6 +21,15 @@ export const RUBRICS: Record<Rubric, { readonly title: string; readonly words: s
       "This rubric checks things that the course's grader skips or gets wrong. Its points are separate from the official points.",
   },
 };
+
+const WITH_STAFF_TESTS: RubricText = { title: "Tests", words: "The result of this assignment's tests, one by one." };
+
+/** Return the title and description of a rubric. The staff's own tests are stored as official checks, but are not. */
+export function describeRubric(rubric: Rubric, submissions: readonly Submission[]): RubricText {
+  const hasStaffTest = (set: LogSetGrade) => set.official?.checks.some(({ id }) => /^(own|hidden)\./.test(id));
+  const isOfStaff = rubric === "official" && submissions.some(({ sets }) => sets.some(hasStaffTest));
+  return isOfStaff ? WITH_STAFF_TESTS : RUBRICS[rubric];
+}
 
 export interface Scenario {
   readonly name: string;
@@ -111,6 +124,10 @@ export function lostChecks(submission: Submission, rubric: Rubric): Check[] {
 }
 
 export const isLost = (check: Check): boolean => check.passed === false;
+
+/** Count the rows with submitted work. A correction also gives a row to a student who has submitted nothing. */
+export const countSubmitted = (submissions: readonly Submission[]): number =>
+  submissions.filter(({ sets }) => sets.some((set) => set.uncorrected?.path !== "")).length;
 
 /** Return the assignments for which at least one submission has logs. */
 export const assignmentsIn = (submissions: readonly Submission[]): Assignment[] =>

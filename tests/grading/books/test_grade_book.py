@@ -1,11 +1,15 @@
 """The rules by which a grade book chooses among grades and hides tests, each from both sides."""
 
+from io import StringIO
 from pathlib import Path
 
 import pytest
 from msgspec.structs import replace
+from tests.grading.books.examples import roster_of
 
 from ringscope.checking.course.report import Check, LogEvidence, LostPoints
+from ringscope.cli.program_tables import print_summary
+from ringscope.grading.books.corrections import Correction
 from ringscope.grading.books.grade_book import GradeBook
 from ringscope.grading.books.mark_sheet import StaffChoices
 from ringscope.grading.submissions.programs.own_tests import HIDDEN
@@ -49,6 +53,16 @@ def test_a_platform_gets_the_better_assignment_unless_the_course_names_both():
     for named, kinds in ((), ["mp1"]), (("mp1", "mp2"), ["mp1", "mp2"]):
         chosen = replace(both, choices=StaffChoices(named))
         assert [graded.kind for graded in chosen.list_scored_sets(chosen.rows[0])] == kinds
+
+
+def test_excusing_a_student_without_work_does_not_change_the_number_of_submissions():
+    graded = book(grade("old", 30), grade("new", 31), grade("broken", 0, "bob", built=False))
+    roster = roster_of(*(Student(name, "", "") for name in ("ann", "bob", "eve")))
+    choices = StaffChoices(corrections=[Correction("eve", "excused", "ill")])
+    excused = replace(graded, roster=roster, choices=choices)
+    print_summary(excused, out := StringIO())
+    assert [line.is_excused for line in excused.lines] == [False, False, True]
+    assert "3 submissions, 2 of them built" in out.getvalue()
 
 
 def test_student_sees_only_points_of_hidden_tests_and_details_of_public_tests():
