@@ -289,8 +289,8 @@ def _list_given(context: click.Context, names: Iterable[str]) -> list[str]:
     "--keep",
     type=click.Path(file_okay=False, path_type=Path),
     help=(
-        "Save the log of each scenario's worst run in this folder. This overwrites logs that are "
-        "already there."
+        "Save the log of each scenario's worst run in this folder. For a test with EXPECT, the "
+        "file has the run's results as JSON instead. This overwrites logs that are already there."
     ),
 )
 @click.pass_context

@@ -1,12 +1,16 @@
 """`rs.grade`: grade scenarios, or a suite of tests on several stores, and return a table."""
 
-__lazy_modules__ = ["ringscope.grading.submissions.official_runs.grading"]
+__lazy_modules__ = [
+    "ringscope.grading.submissions.official_runs.grading",
+    "ringscope.grading.submissions.programs.own_test_files",
+]
 
 from collections.abc import Iterable, Sequence
 from concurrent.futures import Executor
 from contextlib import closing
 from functools import partial
 from os import PathLike
+from pathlib import Path
 from typing import Any
 
 from msgspec.structs import replace
@@ -22,6 +26,7 @@ from ringscope.checking.result.suite import SuiteTable, grade_run, list_runs
 from ringscope.checking.result.text import WORDS, describe_result
 from ringscope.checking.result.verdict import all_checks, verdict_of, worst_of
 from ringscope.grading.submissions.official_runs.grading import as_interrupted, confirm_runs
+from ringscope.grading.submissions.programs.own_test_files import check_file_has_no_tables
 from ringscope.notebook.errors import check_executor
 from ringscope.notebook.run import CHECKS, ScenarioSource, as_points_check, check_row, load
 from ringscope.notebook.summaries import summarize_grading, with_advice
@@ -30,8 +35,9 @@ from ringscope.notebook.tables import table, with_result, with_summary
 from ringscope.simulation.inputs import RunInputs
 from ringscope.simulation.run_name import refuse_empty_name
 from ringscope.simulation.scenario import COURSE_SCENARIOS, Scenario, ScenarioError, shipped
+from ringscope.support.intake.files import IntakeError
 from ringscope.support.summary import Summary
-from ringscope.support.testcases import BUILT_IN, is_suite, list_tests, look_up
+from ringscope.support.testcases import BUILT_IN, is_suite, list_settings_files, list_tests, look_up
 
 type StoreSource = PathLike[str] | str | type
 
@@ -114,8 +120,17 @@ def _expand_folder(source: ScenarioSource) -> Sequence[ScenarioSource]:
     if isinstance(source, PathLike | str) and "\n" not in str(source):
         folder = look_up(source).path
         if is_suite(folder):
+            _refuse_tables(folder)
             return list_tests(folder)
     return [source]
+
+
+def _refuse_tables(folder: Path) -> None:
+    for path in list_settings_files(folder):
+        try:
+            check_file_has_no_tables(path)
+        except IntakeError as error:
+            raise ScenarioError(str(error)) from None
 
 
 def _load_for_store(sources: Sequence[ScenarioSource], store: Any) -> list[Scenario]:

@@ -43,8 +43,8 @@ LEGACY_NODES_DIR = NODES_DIR / "legacy"
 SUITE_DIR = TESTCASES_DIR / "suite"
 #: The name of the built-in store, wherever a user names the code that the peers run.
 BUILT_IN = "built-in"
-#: Notepad adds the second ending.
-_TEST_ENDINGS = (".conf", ".conf.txt")
+#: The file with the settings of a folder of tests.
+_SETTINGS_FILE = "tests.toml"
 
 
 def shipped() -> dict[str, Path]:
@@ -74,8 +74,34 @@ def rank_test(name: str) -> list[str]:
 
 
 def is_test_name(name: str) -> bool:
-    """Return whether a file is a scenario, and not the hidden copy that macOS or an editor adds."""
-    return name.lower().endswith(_TEST_ENDINGS) and not name.startswith((".", "~"))
+    """Return whether the file `name` is a scenario."""
+    return _has_ending(name, ".conf")
+
+
+def is_toml_name(name: str) -> bool:
+    """Return whether the file `name` is a TOML file."""
+    return _has_ending(name, ".toml")
+
+
+def is_settings_name(name: str) -> bool:
+    """Return whether the file `name` is the `tests.toml` of a folder of tests."""
+    return _intended_name(name) == _SETTINGS_FILE
+
+
+def list_settings_files(folder: Path) -> list[Path]:
+    """Return the files in `folder` that stand for its `tests.toml`. More than one is a mistake."""
+    paths = (path for path in folder.iterdir() if is_settings_name(path.name))
+    return sorted(path for path in paths if path.is_file())
+
+
+def _has_ending(name: str, ending: str) -> bool:
+    """The hidden copies that macOS and editors add do not count."""
+    return _intended_name(name).endswith(ending) and not name.startswith((".", "~"))
+
+
+def _intended_name(name: str) -> str:
+    """Return `name` in lower case, without the ending that Notepad adds."""
+    return name.lower().removesuffix(".txt")
 
 
 def is_suite(path: Path) -> bool:

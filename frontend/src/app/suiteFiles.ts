@@ -7,12 +7,14 @@ import { recognize } from "../run/userFiles";
 const MAX_ARCHIVE_BYTES = 1_000_000;
 const STUDENT_WORK = /\.(cpp|h|log)$/i;
 const CONF = /\.conf(\.txt)?$/i;
+/** The server refuses a suite whose settings it cannot follow, so it must get them. */
+const SETTINGS = /(^|\/)tests\.toml(\.txt)?$/i;
 const ARCHIVE = /\.(zip|tar|tgz|tar\.gz)$/i;
 
-/** Return the scenarios and archives among the files, sorted by path so that t2 comes before t10. */
+/** Return the scenarios, settings and archives among the files, sorted by path so that t2 comes before t10. */
 export const listTestFiles = (files: readonly FileWithPath[]): File[] =>
   withoutHidden(files)
-    .filter(({ path }) => CONF.test(path) || ARCHIVE.test(path))
+    .filter(({ path }) => CONF.test(path) || SETTINGS.test(path) || ARCHIVE.test(path))
     .toSorted((a, b) => a.path.localeCompare(b.path, "en", { numeric: true }))
     .map(({ file }) => file);
 
@@ -31,7 +33,7 @@ function hasStudentWork(files: readonly FileWithPath[]): boolean {
 export async function isSuite(dropped: readonly FileWithPath[]): Promise<boolean> {
   const files = withoutHidden(dropped);
   if (hasStudentWork(files)) return false;
-  const tests = listTestFiles(files);
+  const tests = listTestFiles(files).filter(({ name }) => !SETTINGS.test(name));
   const archive = tests.find(({ name }) => ARCHIVE.test(name));
   if (archive) {
     // The list of an archive's members is at its end, so the server needs all of it.

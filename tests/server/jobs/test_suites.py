@@ -22,6 +22,7 @@ from ringscope.support.testcases import COURSE_SCENARIOS, SUITE_DIR
 GRADE = f"/api/grade?wait={PATIENCE}"
 PLAIN = "MAX_NNB: 4\nTICKS: 60\nAT 30 CREATE tea black\n"
 RIGHT = PLAIN + "AT 40 READ tea EXPECT value black\n"
+TABLE = '[[test]]\nconf = "a.conf"\npoints = 20\n'
 WRONG = PLAIN + "AT 40 READ tea EXPECT value purple\n"
 
 
@@ -114,6 +115,11 @@ def test_a_zip_stands_for_its_conf_files(api):
     assert list(outcomes(grading).items()) == [("t2", "passed"), ("t10", "failed")]
 
 
+def test_settings_without_tables_may_come_with_the_tests(api):
+    settings = BytesIO(b"official = false"), "tests.toml"
+    assert outcomes(grade(api, file=[*files(a=RIGHT), settings])) == {"a": "passed"}
+
+
 def test_the_texts_of_a_suite_grade_other_nodes_from_a_json_list(api):
     texts = grade(api, file=files(tea=RIGHT))["texts"]
     scenarios = [{"name": name, "text": text} for name, text in texts.items()]
@@ -169,6 +175,8 @@ def test_the_built_in_store_does_not_pass_for_a_served_file_of_its_name(tmp_path
         ({"file": files(a=RIGHT, b=PLAIN + "AT 40 READ tea EXPECT black\n")}, "b.conf, line 4"),
         ({"file": files(a=RIGHT), "node": ["built-in", ""]}, "empty"),
         ({"file": files(a=RIGHT), "node": ["built-in", "nobody"]}, "nobody"),
+        ({"file": archive({"t/a.conf": RIGHT, "t/tests.toml": TABLE})}, "only grade-program"),
+        ({"file": [*files(a=RIGHT), (BytesIO(TABLE.encode()), "tests.toml")]}, "grade-program"),
         ({"file": archive({"README": "none"})}, "contains no .conf"),
         ({"file": archive({"a/t.conf": RIGHT, "b/t.conf": WRONG})}, "same name, 't'"),
         ({"file": archive({"t.conf": RIGHT, "MP2Node.cpp": ""})}, "never runs uploaded code"),

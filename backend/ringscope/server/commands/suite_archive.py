@@ -9,7 +9,7 @@ from typing import BinaryIO, NamedTuple
 from ringscope.server.limits import ServerLimits
 from ringscope.support.intake.decoding import decode_leniently
 from ringscope.support.intake.files import IntakeError
-from ringscope.support.testcases import is_test_name, rank_test
+from ringscope.support.testcases import is_settings_name, is_test_name, rank_test
 
 #: The maximum number of files and folders in an archive, including those that are not tests.
 _MAX_MEMBERS = 2_000
@@ -34,10 +34,12 @@ class SuiteArchive(NamedTuple):
 
     Attributes:
         tests: The content of each `.conf`, by its path, in the order of the paths.
+        settings: The content of each `tests.toml`, by its path.
         others: The paths of all other files.
     """
 
     tests: dict[str, bytes]
+    settings: dict[str, bytes]
     others: list[str]
 
     @classmethod
@@ -48,11 +50,16 @@ class SuiteArchive(NamedTuple):
         allowed = ZipLimits(members=_MAX_MEMBERS, unpacked=_MAX_GROWTH * limits.upload)
         members, _ = list_members(_UploadedFile(content), Allowance(allowed, len(content)))
         tests = {}
+        settings = {}
         others = []
         for member in sorted(members, key=lambda member: rank_test(member.path)):
             if member.is_folder:
                 continue
-            if is_test_name(PurePosixPath(member.path).name):
+            name = PurePosixPath(member.path).name
+            if is_settings_name(name):
+                with member.open() as stream:
+                    settings[member.path] = stream.read(limits.upload)
+            elif is_test_name(name):
                 with member.open() as stream:
                     tests[member.path] = stream.read()
             else:
@@ -61,7 +68,7 @@ class SuiteArchive(NamedTuple):
             raise IntakeError("it contains no .conf file; pack the folder that has your tests")
         if (size := sum(map(len, tests.values()))) > limits.upload:
             raise IntakeError(f"its tests have {size:,} bytes, but the limit is {limits.upload:,}")
-        return cls(tests, others)
+        return cls(tests, settings, others)
 
     def find_code(self) -> str | None:
         """Return the path of a file with source code, or None if the archive has none."""

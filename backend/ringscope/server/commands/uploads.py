@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable, Collection, Mapping
 from io import BytesIO
+from posixpath import basename
 from typing import Any, NamedTuple, get_args
 
 import msgspec
@@ -11,6 +12,7 @@ from werkzeug.datastructures import FileStorage, MultiDict
 from werkzeug.exceptions import RequestEntityTooLarge
 
 from ringscope.grading.submissions.logs.grade import RUBRICS, Rubric
+from ringscope.grading.submissions.programs.own_test_files import check_has_no_tables
 from ringscope.server.commands.forms import MULTIPART, add_note, drop_empty_fields
 from ringscope.server.commands.suite_archive import SuiteArchive
 from ringscope.server.limits import ServerLimits
@@ -19,7 +21,7 @@ from ringscope.server.storage.library import NAME_RULE
 from ringscope.support.intake.decoding import decode
 from ringscope.support.intake.files import ARCHIVE_FORMATS, IntakeError, format_of
 from ringscope.support.intake.recognition import clean_name, file_stem
-from ringscope.support.testcases import is_node_name
+from ringscope.support.testcases import is_node_name, is_settings_name
 
 
 def _number(text: str) -> float:
@@ -281,8 +283,10 @@ def _without_body(request: Request) -> dict[str, Any]:
 
 
 def _read_tests(request: Request, limits: ServerLimits) -> dict[str, Any]:
-    """Like `_read_confs`, but an archive in a form stands for the scenarios that it contains."""
-    if request.mimetype != MULTIPART or not any(map(_is_archive, request.files.getlist("file"))):
+    """Like `_read_confs`, but a form may have archives of scenarios, and a suite's `tests.toml`."""
+    given = request.files.getlist("file") if request.mimetype == MULTIPART else []
+    has_settings = any(map(_is_settings, given)) and not all(map(_is_settings, given))
+    if not (has_settings or any(map(_is_archive, given))):
         return _read_confs(request, limits)
     files = []
     for file in _files_in_form(request, "file", *request.form):
@@ -290,7 +294,16 @@ def _read_tests(request: Request, limits: ServerLimits) -> dict[str, Any]:
             files += _unpack(file, limits, has_node=any(request.values.getlist("node")))
         else:
             files.append(file)
-    return {"scenarios": [_conf(file, is_named=False) for file in files]}
+    for file in filter(_is_settings, files):
+        try:
+            check_has_no_tables(file.read(), (file.filename or "")[:80])
+        except IntakeError as error:
+            raise invalid(str(error), "invalid-scenario") from None
+    return {"scenarios": [_conf(file, is_named=False) for file in files if not _is_settings(file)]}
+
+
+def _is_settings(file: FileStorage) -> bool:
+    return is_settings_name(basename(file.filename or ""))
 
 
 def _is_archive(file: FileStorage) -> bool:
@@ -300,7 +313,7 @@ def _is_archive(file: FileStorage) -> bool:
 
 
 def _unpack(file: FileStorage, limits: ServerLimits, *, has_node: bool) -> list[FileStorage]:
-    """Return the scenarios in an archive. `has_node` says whether the request names a node."""
+    """Return an archive's files of a suite. `has_node` says whether the request names a node."""
     name = (file.filename or "the archive")[:80]
     try:
         archive = SuiteArchive.read(file.read(), limits)
@@ -313,7 +326,8 @@ def _unpack(file: FileStorage, limits: ServerLimits, *, has_node: bool) -> list[
             "pass your code to `ringscope serve` and name it in `node`, or pass node=built-in",
             "no-code",
         )
-    return [FileStorage(BytesIO(test), path) for path, test in archive.tests.items()]
+    files = archive.tests | archive.settings
+    return [FileStorage(BytesIO(data), path) for path, data in files.items()]
 
 
 def _read_one_conf(request: Request, limits: ServerLimits) -> dict[str, Any]:

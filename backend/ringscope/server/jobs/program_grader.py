@@ -52,6 +52,7 @@ from ringscope.support.intake.files import DiskFile, IntakeError, is_of_the_mach
 from ringscope.support.intake.recognition import clean_name
 from ringscope.support.intake.trees import FileTree, uploaded_tree
 from ringscope.support.phrasing import join_words
+from ringscope.support.testcases import is_toml_name
 
 #: How many file names stand for a skeleton or tests that were uploaded as separate files.
 _MAX_NAMES = 3
@@ -292,8 +293,9 @@ def _check_class_size(programs: int, limit: int) -> None:
 
 def _name_tests(folder: Path, uploaded: Sequence[str]) -> str:
     """Return the name of the TOML file in `folder`, or else the names of the `uploaded` files."""
-    for path in folder.rglob("*.toml"):
-        return path.name
+    for path in folder.rglob("*"):
+        if is_toml_name(path.name):
+            return path.name
     return join_words(uploaded, _MAX_NAMES) if uploaded else ""
 
 

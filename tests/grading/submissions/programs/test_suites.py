@@ -1,19 +1,26 @@
 """A folder of tests with expectations grades a class; see "Your own tests" in the manual."""
 
 import csv
+import json
 import shutil
 import zipfile
+from io import BytesIO, StringIO
 from pathlib import Path
 
 import pytest
 from click.testing import CliRunner
 from tests.grading.submissions.official_runs.test_confirmation import store_with_framework
+from tests.grading.submissions.programs.submission_examples import BUILT, run_of, submission_of
 from tests.peers.cpp.conftest import SOLUTION
 from tests.shortcuts import find_submissions
 from tests.support.intake.forms import written
 
+import ringscope as rs
 from ringscope.cli import main
+from ringscope.grading.books.grade_book import GradeBook
+from ringscope.grading.books.platforms import write_gradescope
 from ringscope.grading.submissions.programs.batch_options import BatchOptions
+from ringscope.grading.submissions.programs.node_main import run_test
 from ringscope.grading.submissions.programs.own_test_files import (
     read_own_tests,
     read_uploaded_tests,
@@ -22,6 +29,14 @@ from ringscope.grading.submissions.programs.own_test_trial import (
     check_tests_apply,
     list_test_warnings,
 )
+from ringscope.grading.submissions.programs.program_grade import (
+    ProgramResults,
+    summarize_submission,
+)
+from ringscope.grading.submissions.programs.run_grade import ProgramTest
+from ringscope.peers.python.loading.files import load_node
+from ringscope.simulation.scenario import ScenarioError
+from ringscope.simulation.scenario.with_node import parse_with_node
 from ringscope.support.intake.files import IntakeError
 from ringscope.support.testcases import NODES_DIR, SUITE_DIR
 
@@ -67,6 +82,51 @@ def test_tests_toml_without_tables_has_the_settings_of_the_whole_folder():
     assert (options.maxima["mp2"], options.tests.test[0].hidden) == (20, False)
 
 
+@pytest.mark.parametrize("name", ["tests.toml.txt", "TESTS.TOML", "Tests.toml.TXT"])
+def test_settings_are_found_under_the_names_that_windows_gives_them(name):
+    options = options_with({"a.conf": MUST_FAIL, name: ONLY_OURS})
+    assert options.maxima["mp2"] == 20
+    assert read_uploaded_tests(Path("tests")) == options.tests
+
+
+@pytest.mark.parametrize("name", ["tests.toml", "TESTS.toml.txt"])
+def test_grade_refuses_a_folder_whose_tables_only_grade_program_follows(name):
+    written(Path("tests"), {"a.conf": MEMBERS, name: '[[test]]\nconf = "a.conf"\npoints = 20'})
+    result = CliRunner().invoke(main, ["grade", "tests"])
+    assert (result.exit_code, "only grade-program" in result.stderr) == (2, True)
+    with pytest.raises(ScenarioError, match="only grade-program"):
+        rs.grade("tests")
+
+
+def test_grade_accepts_settings_that_change_the_points_of_no_test():
+    written(Path("tests"), {"a.conf": MEMBERS, "tests.toml": ONLY_OURS})
+    assert CliRunner().invoke(main, ["grade", "tests"]).exit_code == 0
+
+
+@pytest.mark.parametrize(("tick", "is_hidden"), [(5, False), (5, True), (99, False)])
+def test_crash_keeps_the_points_of_the_expectations_but_fails_the_test(tick, is_hidden):
+    text = "MAX_NNB: 3\nTICKS: 10\nPOINTS: 5\nAT 2 EXPECT peer 1 is up\n"
+    settings = f"hidden = {str(is_hidden).lower()}"
+    [own] = options_with({"a.conf": text, "tests.toml": settings}).tests.test
+    crash = f"    def tick(self):\n        if self.now == {tick}: raise KeyError('oops')\n"
+    Path("node.py").write_text(DETECTOR + crash)
+    scenario = parse_with_node(own.text, "a", "a.conf", load_node(Path("node.py")))
+    section = ProgramTest(scenario, own=own).grade(BytesIO(run_test(scenario, 1)[0]))
+    results = ProgramResults("mp1", BUILT, {"a": [run_of(5)._replace(section=section)]})
+    grade = summarize_submission(submission_of(is_node=True), results, 1, "median", {})
+
+    has_crashed = tick < 10
+    assert (grade.points, grade.verdict) == (5, "fail" if has_crashed else "pass")
+    assert ("KeyError" in grade.checks[0].reason) == has_crashed
+    for_students = GradeBook("2023", 1, "median", [grade]).without_secrets().sets
+    assert for_students[0].has_failed == has_crashed
+    assert ("KeyError" in repr(for_students)) == (has_crashed and not is_hidden)
+    assert any("KeyError" in note for note in grade.notes) == (has_crashed and not is_hidden)
+    write_gradescope(for_students, out := StringIO())
+    [shown] = json.loads(out.getvalue())["tests"]
+    assert (shown["score"], shown["status"]) == (5, "failed" if has_crashed else "passed")
+
+
 def test_tables_take_the_points_from_the_scenario_and_staff_learn_of_unlisted_files():
     table = '[[test]]\nconf = "a.conf"'
     options = options_with({"a.conf": MUST_FAIL, "b.conf": MEMBERS, "tests.toml": table})
@@ -98,6 +158,7 @@ def test_shipped_suite_is_not_hidden():
     ({"a.conf": MUST_FAIL, "b.conf": "MAX_NNB: 4"}, r"b\.conf: this test expects nothing"),
     ({"a b.conf": MUST_FAIL, "a_b.conf": MEMBERS}, "another test is called a_b"),
     ({"a.conf": MUST_FAIL + "AT 130 READ tea EXPECT"}, r"a\.conf"),
+    ({"a.conf": MUST_FAIL, "tests.toml": "", "tests.toml.txt": ""}, "at most one"),
     ({"a.conf": MUST_FAIL, "tests.toml": "oficial = false"}, "did you mean official"),
 ])  # fmt: skip
 def test_mistake_in_a_suite_is_refused(files, complaint):
@@ -155,4 +216,6 @@ def test_must_fail_test_tells_correct_stores_from_a_quorum_of_one(needs_make):
     assert [(row["student"], row["total"]) for row in rows] == [
         ("ann", "20"), ("bob", "0"), ("cyd", "20"),
     ]  # fmt: skip
+    lines = Path("class-grades/grades.jsonl").read_text().splitlines()
+    assert [json.loads(line)["verdict"] for line in lines] == ["pass", "fail", "pass"]
     assert "line 6 is: AT 121 READ tea" in Path("class-grades/students/bob.html").read_text()

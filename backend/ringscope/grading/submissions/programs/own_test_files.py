@@ -28,16 +28,20 @@ from ringscope.simulation.scenario import (
 )
 from ringscope.simulation.scenario.framework_limits import check_unless_saved
 from ringscope.simulation.scenario.settings import MAX_POINTS
-from ringscope.support.intake.decoding import NotedText, read_file
-from ringscope.support.intake.files import IntakeError
+from ringscope.support.intake.decoding import NotedText, decode, read_file
+from ringscope.support.intake.files import DiskFile, IntakeError, head_of
 from ringscope.support.intake.trees import open_tree
 from ringscope.support.intake.unwrapping import unwrap
 from ringscope.support.intake.values import UnreadableError, read_choice, shown, suggest
 from ringscope.support.phrasing import join_words
-from ringscope.support.testcases import SUITE_DIR, is_test_name, list_tests
+from ringscope.support.testcases import (
+    SUITE_DIR,
+    is_test_name,
+    is_toml_name,
+    list_settings_files,
+    list_tests,
+)
 
-#: The name of the TOML file in a folder of tests.
-SETTINGS_FILE = "tests.toml"
 _FLAG = "true or false"
 #: A description of the valid values of each field, for error messages.
 _VALUES = {
@@ -71,7 +75,8 @@ def read_own_tests(path: Path) -> OwnTests:
     """
     if path.is_dir():
         is_shipped = path.resolve() == SUITE_DIR.resolve()
-        return _read_folder(path, path.joinpath, _TomlFile(hidden=not is_shipped))
+        toml_file = _find_only_toml_file(list_settings_files(path))
+        return _read_folder(path, toml_file, path.joinpath, _TomlFile(hidden=not is_shipped))
     if is_test_name(path.name):
         return _read_suite([path], _TomlFile())
     if path.suffix.lower() == ".zip":
@@ -96,14 +101,11 @@ def read_uploaded_tests(upload: Path) -> OwnTests:
     The TOML file may have any name. Raises `IntakeError` like `read_own_tests`.
     """
     files = {path for path in upload.rglob("*") if path.is_file()}
-    tables = sorted(path for path in files if path.suffix.lower() == ".toml")
-    if len(tables) > 1:
-        raise IntakeError(
-            f"the tests have {len(tables)} .toml files, but at most one is allowed; leave out the "
-            "others"
-        )
+    toml_file = _find_only_toml_file([path for path in files if is_toml_name(path.name)])
     scenarios = [path for path in files if is_test_name(path.name)]
-    folders = sorted({path.parent for path in tables or scenarios}) or [upload]
+    folders = sorted({path.parent for path in scenarios}) or [upload]
+    if toml_file:
+        folders = [toml_file.parent]
     if len(folders) > 1:
         raise IntakeError("the tests are in several folders; put all .conf files in one folder")
     [folder] = folders
@@ -113,15 +115,48 @@ def read_uploaded_tests(upload: Path) -> OwnTests:
             raise IntakeError("it is missing from the files of the tests")
         return folder / conf
 
-    return _read_folder(folder, find, _TomlFile(), tables[0].name if tables else SETTINGS_FILE)
+    return _read_folder(folder, toml_file, find, _TomlFile())
+
+
+def check_file_has_no_tables(path: Path) -> None:
+    """Like `check_has_no_tables`, for a file on disk."""
+    check_has_no_tables(head_of(DiskFile(path), MAX_FILE), str(path))
+
+
+def check_has_no_tables(content: bytes, name: str) -> None:
+    """Raise `IntakeError` if the `content` of a suite's `tests.toml`, called `name`, lists tests.
+
+    Only the grading of programs follows `[[test]]` tables. They choose the tests and change their
+    points and rules, so grading the folder's `.conf` files would give another result. The other
+    settings change no test's points.
+    """
+    try:
+        fields = _parse(unwrap(decode(content).text).text)
+    except IntakeError as error:
+        raise IntakeError(f"{name}: {error}") from None
+    if fields.get("test"):
+        raise IntakeError(
+            f"{name} has [[test]] tables, which only grade-program follows. Use `ringscope "
+            "grade-program SOLUTION --tests FOLDER`. To use the .conf files without these tables, "
+            "pass the files instead of their folder"
+        )
+
+
+def _find_only_toml_file(paths: Sequence[Path]) -> Path | None:
+    if len(paths) > 1:
+        raise IntakeError(
+            f"the tests have {len(paths)} .toml files, but at most one is allowed; leave out the "
+            "others"
+        )
+    return paths[0] if paths else None
 
 
 def _read_folder(
-    folder: Path, find: _Finder, settings: _TomlFile, toml_name: str = SETTINGS_FILE
+    folder: Path, toml_file: Path | None, find: _Finder, settings: _TomlFile
 ) -> OwnTests:
-    """`settings` apply if `folder` has no file called `toml_name`."""
-    if (folder / toml_name).is_file():
-        settings = _read_toml_file(folder / toml_name, find)
+    """`settings` apply if there is no `toml_file`."""
+    if toml_file:
+        settings = _read_toml_file(toml_file, find)
     paths = list_tests(folder)
     if not settings.test:
         return _read_suite(paths, settings)
