@@ -77,6 +77,21 @@ def test_each_failed_cell_names_a_command_that_explains_it(invoke):
     assert "no success" in explained.stdout
 
 
+@pytest.mark.parametrize(
+    ("node", "option", "subject"),
+    [("lazy.py", "--key", "key tea"), ("raises.py", "--violated", "KeyError")],
+)
+def test_cell_that_fails_with_all_points_names_a_command_that_works(invoke, node, option, subject):
+    tick = "\n    def tick(self):\n        assert {}[self.now] if self.now == 130 else True\n"
+    Path("raises.py").write_text((NODES_DIR / "store.py").read_text("utf-8") + tick, "utf-8")
+    graded = invoke("grade", "tests/t2-must-fail.conf", "--node", node)
+    [command] = re.findall("Why: ringscope (.*)", graded.stdout)
+    assert option in command.split()
+    explained = invoke(*command.split())
+    assert explained.exit_code == 0
+    assert subject in explained.stdout
+
+
 def test_json_and_the_library_have_the_same_table(invoke):
     table = json.loads(invoke("grade", "tests/", *NODES, "--json").stdout)
     graded = rs.grade("tests/", node=["built-in", "hasty.py", Path("lazy.py")])

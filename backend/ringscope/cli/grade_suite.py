@@ -140,10 +140,27 @@ def _describe_cell(cell: SuiteCell, name: RunName, *, shows_all: bool) -> Iterat
         yield cell.summary
     if cell.seed != name.scenario.seed:
         name = replace(name, seed=cell.seed)
-    if cell.check and cell.check.expectation:
-        yield f"Why: {name.command('why', '--check', f'line-{cell.check.expectation.line}')}"
-    else:
-        yield f"Why: {name.command('why')}"
+    if question := _find_question(cell):
+        yield f"Why: {name.command('why', *question)}"
+
+
+def _find_question(cell: SuiteCell) -> tuple[str, str] | None:
+    """Return the option of `ringscope why` that explains the result of `cell`, and its value."""
+    check = cell.check
+    harm = cell.harm
+    if check and check.expectation:
+        return "--check", f"line-{check.expectation.line}"
+    if check and check.max:
+        return "--check", check.id
+    if harm and harm.key and harm.kind in ("data", "unreadable"):
+        return "--key", harm.key
+    if harm and harm.transaction:
+        return "--operation", str(harm.transaction)
+    if harm and harm.guarantee:
+        return "--violated", harm.guarantee
+    if check and check.guarantee and check.passed is False:
+        return "--violated", check.guarantee
+    return None
 
 
 def _describe_check(check: Check) -> Iterator[str]:

@@ -10,6 +10,7 @@ from collections.abc import Iterable, Mapping, Sequence
 import msgspec
 from msgspec.structs import replace
 
+from ringscope.checking.audit.ending import FinalHarm
 from ringscope.checking.course.report import Check, Report, Score, Section
 from ringscope.checking.course.subject import (
     Subject,
@@ -60,6 +61,7 @@ class SuiteCell(msgspec.Struct, frozen=True):
         checks: All checks that count for the result.
         summary: The result and its cause in one line.
         seeds: The number of seeds that were run.
+        harm: The harm that decides the result, if any.
     """
 
     test: str
@@ -76,6 +78,7 @@ class SuiteCell(msgspec.Struct, frozen=True):
     summary: str
     seeds: int
     passed_seeds: int
+    harm: FinalHarm | None = None
 
 
 class SuiteTable(msgspec.Struct, frozen=True):
@@ -197,6 +200,7 @@ def _new_cell(store: str, graded: Sequence[tuple[RunInputs, Report]]) -> SuiteCe
         summary=describe_result(reports).summary,
         seeds=len(reports),
         passed_seeds=sum(verdict_of([report]) == "passed" for report in reports),
+        harm=result.harm,
     )
 
 
