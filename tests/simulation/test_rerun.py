@@ -4,6 +4,7 @@ from dataclasses import replace
 
 import pytest
 
+from ringscope.analysis.why.alternatives import Alternatives, CallTracker, WorkLimitError
 from ringscope.events import (
     MessagesSent,
     OperationEnded,
@@ -133,6 +134,22 @@ def test_the_cache_records_the_start_and_the_end_of_each_operation():
     ticks = list(rerun.ticks())
     assert list(rerun.cache.operations.items()) == [(1, *events(OperationStarted, ticks))]
     assert list(rerun.cache.ends.items()) == [(1, *events(OperationEnded, ticks))]
+
+
+def test_a_query_profits_from_the_variants_of_an_earlier_one_only_if_they_are_shared():
+    rerun = rerun_of("AT 10 CREATE k v", ticks=20)
+    calls = CallTracker(rerun.scenario)
+    for tick in rerun.ticks():
+        calls.on_tick(tick)
+
+    def query(max_work):
+        return Alternatives(rerun, calls, [], max_work).with_timeout(4, calls.ids[1])
+
+    query(100)
+    with pytest.raises(WorkLimitError):
+        query(0)
+    rerun.cache.alternatives = {}
+    assert query(100) is query(0)
 
 
 def test_a_run_without_an_action_begins_before_it_and_leaves_the_original_unchanged():

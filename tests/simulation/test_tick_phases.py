@@ -12,6 +12,7 @@ from ringscope.events import (
     MessagesCounted,
     MessagesSent,
     OperationStarted,
+    PeerFailed,
     PeerLeaving,
     PeerLeft,
     PeerStarted,
@@ -200,6 +201,14 @@ def test_an_added_operation_does_not_count_in_a_course_test_from_rules_13(rules,
     assert [start.is_uncounted for start in (added, *own)] == [is_uncounted] + [False] * 8
     coordinators = [[start.coordinator for start in starts] for starts in (plain, own)]
     assert (coordinators[0] == coordinators[1]) == is_uncounted
+
+
+def test_uncounted_operations_are_marked_without_changing_other_events_of_their_tick():
+    test = tiny("CRUD_TEST: CREATE", "KEYS: 1", ticks=101)
+    events = in_batches(test, actions=[Fail(90, 3), Read(90, "a"), Read(90, "b")])[1]
+    starts = [(start.key, start.is_uncounted) for start in only(OperationStarted, events)]
+    assert starts[:-1] == [("a", True), ("b", True)]
+    assert [crash.peer for crash in only(PeerFailed, events)] == [3]
 
 
 # --- starting and stopping ------------------------------------------------------------------------

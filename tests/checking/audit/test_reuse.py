@@ -4,6 +4,7 @@ from functools import partial
 from types import SimpleNamespace
 
 import pytest
+from msgspec.structs import replace
 from tests.checking.audit.made_up import MadeUpRun, OnRing, added, operation, scenario_of
 
 from ringscope.checking.audit import checked_run, saved_states
@@ -12,7 +13,8 @@ from ringscope.checking.audit.experiments import Experiments, advance
 from ringscope.checking.audit.known_answers import KnownAnswers
 from ringscope.checking.audit.saved_states import SavedObservers, SavedStates
 from ringscope.checking.audit.violation import Violation
-from ringscope.checking.properties.single_copy import Call
+from ringscope.checking.properties.single_copy import Call, CallRule
+from ringscope.checking.properties.wrong_answers import check_answers
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.registry import parse_line
 
@@ -91,6 +93,17 @@ def test_a_wrong_answer_in_an_audits_copy_is_not_remembered_for_the_run():
     assert list(known.check("tea", wrong, (), 22).wrong) == [20]
     assert not known.check("tea", calls_of(created, operation(20, "read", "green")), (), 50).wrong
     assert not known.check("tea", wrong, [10], 50).wrong
+
+
+def test_remembered_answers_do_not_change_the_blame_once_a_call_is_not_plain():
+    refused = operation(20, "update", "black", "failure", took=9)
+    plain = calls_of(operation(10, "create", "green"), refused, operation(22, "read", "black"))
+    [read] = calls_of(operation(40, "read", "green"))
+    mixed = [*plain, replace(read, of_workload=CallRule(exists=True, reads=True))]
+    assert check_answers(plain).wrong != check_answers(mixed).wrong
+    known = KnownAnswers()
+    for calls in plain, mixed, plain:
+        assert known.check("tea", calls, (), 50) == check_answers(calls)
 
 
 def checked(*parts, **options):

@@ -202,6 +202,17 @@ def test_key_is_damaged_while_its_copies_contradict_the_confirmed_writes(events,
     assert [(change.tick, change.kind, change.count) for change in damage_of(*events)] == expected
 
 
+@pytest.mark.parametrize(
+    ("first", "last", "expected"), [("new", None, [(25, "returned")]), (None, "new", [])]
+)
+def test_key_can_return_only_if_the_last_of_two_overlapping_writes_deleted_it(
+    first, last, expected
+):
+    writes = *write(10, 2, first, (1, 2)), *write(11, 3, last, (1, 2))
+    changes = damage_of(*writes, *spread(20, "old", 1, 2))
+    assert [(change.tick, change.kind) for change in changes] == expected
+
+
 def test_damage_names_the_keys_their_positions_and_their_last_holders():
     changes = damage_of(
         crash(6, 3), *spread(8, "old", 4), crash(20, 4), *OUTAGE[1:],

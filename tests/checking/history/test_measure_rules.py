@@ -80,6 +80,12 @@ def test_detection_times_the_first_suspicion_and_the_last_removal(events, expect
     assert measure(measures.detection, events) == numbers
 
 
+def test_mean_of_a_measure_keeps_its_fraction():
+    events = [request(1, 1, "read"), request(2, 2, "read")]
+    events += answer(3, 1, "read"), answer(5, 2, "read")
+    assert measure(measures.outcomes, events)["latency"] == 2.5
+
+
 def test_detection_by_programs_is_also_given_in_seconds():
     numbers = measure(measures.detection, DETECTED, tick_ms=125)
     assert (numbers["first_seconds"], numbers["all_seconds"]) == (1.25, 1.625)

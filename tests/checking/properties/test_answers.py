@@ -11,7 +11,8 @@ from ringscope.checking.properties.store import describe_quorum_gap
 from ringscope.checking.properties.wrong_answers import MAX_WRONG_ANSWERS, check_answers
 from ringscope.simulation.observed_run import EventDispatcher
 from ringscope.workloads.checker import TooHardError
-from ringscope.workloads.declared import DeclaredWorkload
+from ringscope.workloads.declared import DeclaredWorkload, WorkloadError
+from ringscope.workloads.linearizable import Linearizable
 from ringscope.workloads.shipped import GCounter, LinKv
 
 REGISTER = node(workload=DeclaredWorkload(LinKv, ["read", "write", "cas"]))
@@ -170,6 +171,48 @@ def test_convergent_read_must_show_a_write_after_the_fault_free_recovery_time(sc
     tracker = AnswerTracker(COUNTER)
     EventDispatcher([tracker]).dispatch(events_of(script, COUNTER))
     assert bool(tracker.objects["object"].mistakes) == (status == "violated")
+
+
+def objects_after(script):
+    tracker = AnswerTracker(REGISTER)
+    EventDispatcher([tracker]).dispatch(events_of(script, REGISTER))
+    return tracker.objects
+
+
+@pytest.mark.parametrize(("value", "order"), [(1, [2, 1, 3]), (2, [1, 2, 3])])
+def test_overlapping_writes_are_put_in_the_order_that_explains_a_later_read(value, order):
+    objects = objects_after(f"10-20 write 1; 11-19 write 2; 30-32 read = {value}")
+    assert list(objects["object"].order()) == order
+
+
+@pytest.mark.parametrize(
+    ("error", "status", "kind"),
+    [(TooHardError(), "open", "too-hard"), (WorkloadError("No"), "violated", "workload-error")],
+)
+def test_consistency_of_a_workload_no_longer_holds_once_its_check_has_stopped(
+    error, status, kind, monkeypatch
+):
+    end = Linearizable.end
+
+    def stop_at_third(checker, operation, conditions):
+        if operation.number == 3:
+            raise error
+        return end(checker, operation, conditions)
+
+    monkeypatch.setattr(Linearizable, "end", stop_at_third)
+    checked = check("consistency", REGISTER_SCRIPT, REGISTER)
+    assert checked.statuses == {0: "unchecked", 22: "holds", 32: status}
+    assert (checked.last.kind, checked.last.key) == (kind, "object")
+    history = objects_after(REGISTER_SCRIPT)["object"]
+    assert (history.unchecked, history.checked_by, history.mistakes) == (32, [22], {})
+
+
+def test_check_of_an_object_stops_at_the_limit_of_wrong_answers():
+    ticks = range(20, 20 + 2 * (MAX_WRONG_ANSWERS + 1), 2)
+    reads = "; ".join(f"{tick}-{tick + 1} read = 2" for tick in ticks)
+    history = objects_after(f"10-12 write 1; {reads}")["object"]
+    assert (len(history.mistakes), history.unchecked) == (MAX_WRONG_ANSWERS, ticks[-2] + 1)
+    assert (history.has_missed_write, history.has_shown_write) == (True, False)
 
 
 def histories(script, scenario, tick):

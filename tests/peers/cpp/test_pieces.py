@@ -37,12 +37,41 @@ def test_numbers_are_kept_beside_the_checksum_and_can_be_put_back():
         ('snprintf(a, 30, "b")', 'sprintf(a, "b")', True),
         ("memcmp(emsg->to.addr, myaddr->addr, 6)", "strcmp(emsg->to.addr, myaddr->addr)", True),
         ("std::f(static_cast<int>(a), nullptr)", "f(a, NULL)", True),
+        ("std::f(std::g((int)a, nullptr), (long)b, nullptr)", "f(g(a, NULL), b, NULL)", True),
+        ("f(reinterpret_cast<char *>(a + b))", "f((char *)(a + b))", True),
+        ('f("a" "b" "c")', 'f("abc")', True),
+        ('f("a b")', 'f("ab")', False),
+        ('f(a, "")', "f(a, )", False),
+        ("for (size_t i = 0; i < n; ++i)", "for (int i = 0; i < n; i++)", True),
+        ("for (int i = 0; i < n; i++)", "for (int i = 1; i < n; i++)", False),
+        ("static char a[30]", "static char a[SIZE]", True),
+        ("char a[30]", "char a[40]", False),
+        ('fprintf(a, "%s", b)', "fprintf(a, b)", True),
+        ('log->LOG(a, "TEST 3.1: READ")', 'log->LOG(a, "READ")', True),
+        ("memcmp(a, b, 6)", "strcmp(a, b)", False),
         ("fputs(a, b)", "fprintf(b, a)", True),
         ("sizeof(int) * a", "sizeof(long) * a", False),
     ],
 )
 def test_usual_fixes_for_new_compilers_keep_the_mark(first, second, is_same):
     assert (Piece(first).mark == Piece(second).mark) == is_same
+
+
+@pytest.mark.parametrize(
+    ("text", "is_output"),
+    [
+        ("std::cout << a", True),
+        ("fprintf(stderr, a)", True),
+        ("fprintf(fp, a)", False),
+        ("snprintf(temp, 9, a)", True),
+        ("sprintf(buffer, a)", False),
+        ("#include <execinfo.h>", True),
+        ("puts_all(a)", False),
+        ("a = printf(b)", False),
+    ],
+)
+def test_piece_is_output_only_if_it_prints_nothing_that_is_graded(text, is_output):
+    assert Piece(text).is_output == is_output
 
 
 def test_only_parameters_and_local_variables_count_as_declarations():

@@ -93,6 +93,13 @@ def test_under_old_rules_only_a_member_makes_a_joining_peer_a_member(
     assert content(outbox) == ([(m.JOIN_REPLY, 0, 1)] if answered else [])
 
 
+def test_under_old_rules_a_late_peer_answers_a_join_request_while_it_joins() -> None:
+    me, outbox = a_peer(state=m.JOINING, heartbeat=row(5, -1)), box()
+    me.own[m.SEEKS] = membership11.SEEKS_ONCE
+    assert membership11.handle_old_membership(me, m.JOIN_REQUEST, 1, row(-1, 3), outbox)
+    assert (me.own[m.STATE], content(outbox)) == (m.MEMBER, [(m.JOIN_REPLY, 0, 1)])
+
+
 def test_a_goodbye_removes_at_once_unless_the_peer_has_come_back() -> None:
     me = a_peer(heartbeat=row(5, 7), last_seen=row(11, 11))
     assert not m.handle_membership(me, m.GOODBYE, 1, row(-1, 9), box())
@@ -213,14 +220,16 @@ CONFIG = m.MembershipConfig(t_fail=10, t_cleanup=20, fanout=2, key=1)
         (m.GOODBYE, 5, [6, 5, 5], [12, m.REMOVED, 9]),
     ],
 )
+@pytest.mark.parametrize("is_old", [False, True])
 def test_all_to_all_takes_heartbeats_of_third_peers_only_from_a_join_reply(
-    kind, heartbeat, heartbeats, seen
+    kind, heartbeat, heartbeats, seen, is_old
 ) -> None:
     me = a_peer(heartbeat=row(5, 5, 5), last_seen=row(9, 9, 9))
     inbox = m.Inbox(
         np.array([m.encode(kind, 0, 0)]), np.array([row(0, heartbeat, 8)]), np.array([1])
     )
-    all_to_all.turn(me, 12, CONFIG, inbox, box())
+    turn = membership11._all_to_all_turn if is_old else all_to_all.turn
+    turn(me, 12, CONFIG, inbox, box())
     assert (me.heartbeat.tolist(), me.last_seen.tolist()) == (heartbeats, seen)
 
 
@@ -266,6 +275,60 @@ def test_only_old_gossip_takes_heartbeats_of_third_peers_from_a_join_request(
     inbox = m.Inbox(np.array([request]), np.array([row(0, 6, 8)]), np.array([1]))
     getattr(module, name)(me, 12, CONFIG, inbox, box())
     assert me.heartbeat.tolist() == heartbeats
+
+
+@pytest.mark.parametrize("name", ["_gossip_turn", "_all_to_all_turn"])
+@pytest.mark.parametrize(
+    ("state", "now", "sent"),
+    [
+        (m.MEMBER, 8, [(m.REGULAR, 1, 0)]),
+        (m.MEMBER, 9, [(m.REGULAR, 1, 0), (m.REGULAR, 1, 3)]),
+        (m.JOINING, 9, []),
+        (m.LEAVING, 9, [(m.GOODBYE, 1, 0)]),
+    ],
+)
+def test_under_old_rules_only_a_member_contacts_a_removed_peer_every_ten_ticks(
+    name, state, now, sent
+) -> None:
+    me, outbox = a_peer(1, state, last_seen=row(5, 5, m.ABSENT, m.REMOVED)), box()
+    me.own[m.LAST_TURN] = now - 1
+    getattr(membership11, name)(me, now, CONFIG, m.Inbox([], [], []), outbox)
+    # A heartbeat of the all-to-all protocol may be sent as a join request.
+    as_regular = [(m.REGULAR if k == m.JOIN_REQUEST else k, *link) for k, *link in content(outbox)]
+    assert (as_regular, me.heartbeat[1]) == (sent, 1)
+
+
+@pytest.mark.parametrize(
+    ("attempt", "state", "seen"), [(1, m.JOINING, m.ABSENT), (2, m.MEMBER, m.REMOVED)]
+)
+def test_under_old_rules_a_peer_founds_a_group_after_asking_all_others(attempt, state, seen):
+    me = a_peer(0, m.JOINING, last_seen=row(0, m.ABSENT, m.ABSENT))
+    now = 3 + attempt * m.JOIN_RETRY_TICKS
+    me.own[[m.SINCE, m.LAST_TURN]] = 3, now - 1
+    membership11.seek_group(me, now, CONFIG, box())
+    assert (me.own[m.STATE], me.last_seen.tolist()) == (state, [0, seen, seen])
+
+
+@pytest.mark.parametrize(
+    ("number", "state", "attempt", "asked", "seeks"),
+    [
+        (0, m.JOINING, 0, [1], True),
+        (1, m.JOINING, 0, [0], True),
+        (1, m.JOINING, 1, [0, 2, 3], True),
+        (1, m.MEMBER, 1, [0, 2, 3], False),
+        (1, m.LEAVING, 1, [], True),
+    ],
+)
+def test_under_old_rules_a_late_peer_searches_until_it_is_a_member_and_has_asked_all(
+    number, state, attempt, asked, seeks
+) -> None:
+    me, outbox = a_peer(number, state, last_seen=row(*[m.ABSENT] * 4)), box()
+    me.last_seen[number] = 0
+    now = 3 + attempt * m.JOIN_RETRY_TICKS
+    me.own[[m.SINCE, m.LAST_TURN, m.SEEKS]] = 3, now - 1, membership11.SEEKS_ONCE
+    membership11.seek_group(me, now, CONFIG, outbox)
+    assert content(outbox) == [(m.JOIN_REQUEST, number, peer) for peer in asked]
+    assert (me.own[m.SEEKS] == membership11.SEEKS_ONCE) == seeks
 
 
 def test_a_users_protocol_keeps_its_own_turn_under_old_rules() -> None:
