@@ -95,6 +95,15 @@ def test_a_wrong_answer_in_an_audits_copy_is_not_remembered_for_the_run():
     assert not known.check("tea", wrong, [10], 50).wrong
 
 
+@pytest.mark.parametrize(("tick", "is_reused"), [(22, False), (23, True)])
+def test_a_later_audit_or_control_does_not_search_for_a_known_wrong_answer_again(tick, is_reused):
+    calls = calls_of(operation(10, "create", "green"), operation(20, "read", outcome="failure"))
+    known = KnownAnswers()
+    first = known.check("tea", calls, (), 50).wrong[20]
+    assert (known.check("tea", calls, (), tick).wrong[20] is first) == is_reused
+    assert (known.copy_before(tick).check("tea", calls, (), 50).wrong[20] is first) == is_reused
+
+
 def test_remembered_answers_do_not_change_the_blame_once_a_call_is_not_plain():
     refused = operation(20, "update", "black", "failure", took=9)
     plain = calls_of(operation(10, "create", "green"), refused, operation(22, "read", "black"))

@@ -1,9 +1,10 @@
 """Which answers count as checked, and which are reported as wrong."""
 
 import pytest
-from tests.checking.properties.scripts import check, events_of, node, store
+from msgspec.structs import replace
+from tests.checking.properties.scripts import check, events_of, new_context, node, store
 
-from ringscope.checking.properties.answers import AnswerTracker
+from ringscope.checking.properties.answers import AnswerTracker, WorkloadConsistency
 from ringscope.checking.properties.key_histories import KeyHistoryBuilder
 from ringscope.checking.properties.linearizability import LinearizabilityMonitor
 from ringscope.checking.properties.single_copy import REFUSED, Call, apply_call
@@ -205,6 +206,63 @@ def test_consistency_of_a_workload_no_longer_holds_once_its_check_has_stopped(
     assert (checked.last.kind, checked.last.key) == (kind, "object")
     history = objects_after(REGISTER_SCRIPT)["object"]
     assert (history.unchecked, history.checked_by, history.mistakes) == (32, [22], {})
+
+
+def consistency_after(**scripts):
+    """Return the property after the operations of each key, one key after the other."""
+    consistency = WorkloadConsistency(new_context(REGISTER))
+    for key, script in scripts.items():
+        for event in events_of(script, REGISTER):
+            if hasattr(event, "transaction"):
+                consistency.on_event(replace(event, key=key))
+    return consistency
+
+
+@pytest.mark.parametrize(
+    ("script", "has_shown", "has_missed"),
+    [
+        ("10- write 1", False, False),
+        ("10-12 write 1; 20-22 read = 1", True, False),
+        ("10-12 write 1; 20-22 read failure", False, True),
+        ("10-12 write 1; 20-22 read failure; 30-32 read = 1", True, True),
+    ],
+)
+def test_answers_of_a_workload_tell_whether_the_node_keeps_writes(script, has_shown, has_missed):
+    context = consistency_after(a=script, b="40-42 write 1").context
+    assert (context.has_shown_write, context.has_missed_write) == (has_shown, has_missed)
+
+
+def test_object_that_is_too_hard_to_check_does_not_hide_a_wrong_answer_about_another(monkeypatch):
+    end = Linearizable.end
+
+    def give_up_early(checker, operation, conditions):
+        if operation.started < 10:
+            raise TooHardError
+        return end(checker, operation, conditions)
+
+    monkeypatch.setattr(Linearizable, "end", give_up_early)
+    verdict = consistency_after(a="1-2 write 1", b=REGISTER_SCRIPT).check(50)
+    assert (verdict.standing, verdict.kind, verdict.key) == ("violated", "wrong-answer", "b")
+
+
+@pytest.mark.parametrize(
+    ("script", "is_current", "reason"),
+    [
+        ("", True, "at least 20 fault-free ticks"),
+        ("20 begin PAUSE 3", True, "while AT 20 PAUSE 3 is active"),
+        ("20 begin PAUSE 3", False, "at least 20 fault-free ticks"),
+        ("20 crash 3", True, "Reads may miss a write while"),
+        ("20 crash 3", False, "at least 20 fault-free ticks"),
+    ],
+)
+def test_unchecked_convergent_workload_says_why_no_read_had_to_show_a_write(
+    script, is_current, reason
+):
+    tracker = AnswerTracker(COUNTER)
+    EventDispatcher([tracker]).dispatch(events_of(f"10-12 add 5; {script}", COUNTER))
+    verdict = tracker.verdict_on(0, is_current)
+    assert verdict.kind == "unchecked"
+    assert reason in verdict.text
 
 
 def test_check_of_an_object_stops_at_the_limit_of_wrong_answers():

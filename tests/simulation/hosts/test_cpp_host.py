@@ -29,6 +29,7 @@ from ringscope.peers.cpp.wire import (
 )
 from ringscope.simulation.cluster import Cluster
 from ringscope.simulation.faults.peers import Fail
+from ringscope.simulation.rerun import ComputedTick
 from ringscope.simulation.scenario import ScenarioError
 from simulation.scripted_cpp import UnbuiltCode, crashed, script_of, sent, use_script
 from simulation.tiny_runs import advance, only, tiny
@@ -213,6 +214,7 @@ def test_a_random_victim_gets_a_last_turn_only_in_the_courses_schedule(
     assert only(PeerFailed, events) == [PeerFailed(3, 1, fault == "FAIL HALF")]
     assert ((NODE_LOOP, 1) in processes[0].calls_in(3)) == is_postponed
     assert list(cluster.crashed_late) == ([1] if is_postponed else [])
+    assert ComputedTick(cluster, 3, events).peers_up[0] == is_postponed
     assert only(PeerFailed, advance(cluster)) == []
 
 
