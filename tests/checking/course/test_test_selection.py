@@ -14,6 +14,7 @@ LOSS = "DROP_MSG: 1\nMSG_DROP_PROB: 0.1"
         ("", None, True),
         (LOSS, None, True),
         ("SINGLE_FAILURE: 0", "multifailure", False),
+        (f"SINGLE_FAILURE: 0\n{LOSS}", "multifailure", False),
         ("SINGLE_FAILURE: 1", "singlefailure", False),
         ("SINGLE_FAILURE: 1\nDROP_MSG: 0", "singlefailure", False),
         (f"SINGLE_FAILURE: 1\n{LOSS}", "msgdropsinglefailure", False),

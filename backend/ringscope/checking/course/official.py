@@ -38,9 +38,9 @@ def course_test(scenario: Scenario) -> str | None:
     """Return the name of the course test that grades `scenario`, or None if no test applies."""
     if scenario.single_failure is None:
         return None if scenario.crud_test is None else scenario.crud_test.lower()
-    if scenario.drop_messages:
-        return "msgdropsinglefailure"
-    return "singlefailure" if scenario.single_failure else "multifailure"
+    if not scenario.single_failure:
+        return "multifailure"
+    return "msgdropsinglefailure" if scenario.drop_messages else "singlefailure"
 
 
 def grading_note(scenario: Scenario) -> str:
