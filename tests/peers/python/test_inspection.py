@@ -246,6 +246,19 @@ def test_tracing_reports_lines_of_wanted_functions_and_again_when_their_calls_re
     assert (lines, sys.gettrace()) == ([2, 5, 2, 3], before)
 
 
+def test_logging_works_again_after_two_threads_have_overlapped_in_silence(monkeypatch, caplog):
+    for stream in "stdout", "stderr":  # The second block restores the streams of the first.
+        monkeypatch.setattr(sys, stream, getattr(sys, stream))
+    first = silence()
+    second = silence()
+    first.__enter__()
+    second.__enter__()
+    first.__exit__(None, None, None)
+    second.__exit__(None, None, None)
+    logging.getLogger("silenced").error("later")
+    assert caplog.messages == ["later"]
+
+
 def test_silence_discards_output_and_new_log_handlers_but_a_kept_stream_works_later(capsys, caplog):
     logger = logging.getLogger("silenced")
     with silence():

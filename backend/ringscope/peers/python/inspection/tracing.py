@@ -43,12 +43,15 @@ def silence() -> Iterator[None]:
     handlers = {logger: list(logger.handlers) for logger in _loggers()}
     out = _Muted(sys.stdout)
     errors = _Muted(sys.stderr)
-    logging.disable()
+    if level < logging.CRITICAL:
+        logging.disable()
     try:
         with redirect_stdout(out), redirect_stderr(errors):
             yield
     finally:
-        logging.disable(level)
+        # If logging was off, another thread may be in this block, and may already have left it.
+        if level < logging.CRITICAL:
+            logging.disable(level)
         out.is_muted = errors.is_muted = False
         # Remove new log handlers, because the real run will add them again. Keep them if a module
         # was imported, since an import that adds a handler runs only once.
