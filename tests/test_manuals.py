@@ -20,6 +20,8 @@ ROOT = Path(__file__).parent.parent
 DOCS = ROOT / "docs"
 PAGES = [page.relative_to(ROOT) for page in sorted([*ROOT.glob("*.md"), *DOCS.rglob("*.md")])]
 TEXTS = {page: (ROOT / page).read_text("utf-8") for page in PAGES}
+#: The examples of these pages grade C++, grade a class or search for many seconds.
+LONG_PAGES = ("your-own-mp2.md", "grade-a-class.md", "program.md", "search.md")
 EXAMPLES = runpy.run_path(str(DOCS / "tools/examples.py"))
 
 
@@ -32,7 +34,11 @@ def test_generated_parts_are_up_to_date() -> None:
 @pytest.mark.slow
 @pytest.mark.parametrize(
     "page",
-    [page for page, text in TEXTS.items() if re.search("^```(console|output)$", text, re.M)],
+    [
+        pytest.param(page, marks=[pytest.mark.release] if page.name in LONG_PAGES else [])
+        for page, text in TEXTS.items()
+        if re.search("^```(console|output)$", text, re.M)
+    ],
     ids=str,
 )
 @pytest.mark.posix("bash")

@@ -445,6 +445,7 @@ def test_feature_works_on_a_host_or_is_refused_as_its_capabilities_declare(doors
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("addition", "outcome"),
     [

@@ -60,6 +60,7 @@ def run(tmp_path):
     return run
 
 
+@pytest.mark.release
 def test_each_test_is_in_exactly_one_lane(run):
     passed = {
         lane: {*re.findall(r"::test_(\w+) PASSED", run("-m", markers).stdout)}
@@ -72,6 +73,7 @@ def test_each_test_is_in_exactly_one_lane(run):
     }
 
 
+@pytest.mark.release
 def test_each_slow_test_is_in_exactly_one_shard(run):
     outputs = (run("-m", "slow and not release", f"--shard={part}/2").stdout for part in (1, 2))
     passed = [re.findall(r"::test_(\w+) PASSED", output) for output in outputs]
@@ -125,6 +127,7 @@ def test_a_skip_fails_only_in_ci_and_only_if_it_is_not_listed(run, tmp_path):
     assert "CI does not expect this skip" in in_ci.stdout
 
 
+@pytest.mark.release
 def test_a_failure_in_a_worker_is_saved_with_its_seed_and_output(run, tmp_path):
     (tmp_path / "tests/test_failing.py").write_text(
         "import pytest\n@pytest.mark.parametrize('seed', [7])\n"

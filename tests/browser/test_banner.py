@@ -45,6 +45,7 @@ def open_tick(page, path, tick):
 
 
 @pytest.mark.parametrize(("scenario", "lines", "outcome"), FAULTS.values(), ids=FAULTS)
+@pytest.mark.release
 def test_banner_and_grade_are_legible_and_the_ring_does_not_move(
     page, run_at, scenario, lines, outcome
 ):

@@ -110,6 +110,7 @@ def test_new_branch_name_is_saved_when_the_field_loses_focus(
     expect(elsewhere).to_be_focused()
 
 
+@pytest.mark.release
 def test_two_branches_are_compared_side_by_side_also_on_a_phone(
     open_page: OpenPage, family: tuple[str, str]
 ) -> None:

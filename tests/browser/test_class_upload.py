@@ -64,6 +64,7 @@ def test_attached_log_changes_no_grade_of_a_dropped_zip(open_page, tmp_path, mon
     expect(listed).to_contain_text("read.log Not used")
 
 
+@pytest.mark.release
 def test_folder_is_graded_with_a_skeleton_after_a_refusal(open_page, tmp_path, monkeypatch):
     folders = {"class/101": SOLUTION, "class/102": SOLUTION | {"MP2Node.cpp": "// delete"}}
     folders |= {"class/103": LOGS, "": {"grades.csv": ROSTER}}

@@ -45,6 +45,7 @@ def address(folder: Path) -> Iterator[str]:
         yield found
 
 
+@pytest.mark.release
 def test_page_shows_the_students_messages_and_variables_and_follows_each_save(
     open_page: Callable[..., Page], address: str, folder: Path
 ) -> None:

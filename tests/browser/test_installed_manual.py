@@ -145,6 +145,7 @@ def tab(browser, installed):
     assert errors == []
 
 
+@pytest.mark.release
 def test_links_of_the_served_manual_reach_every_page_and_anchor(documents, installed, package):
     broken = []
     for address, document in documents.items():

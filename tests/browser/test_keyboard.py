@@ -3,6 +3,7 @@
 import re
 from collections.abc import Callable
 
+import pytest
 from playwright.sync_api import Page, expect
 from tests.browser.test_access import tab_to
 from tests.browser.workbench import action, expect_tick
@@ -11,6 +12,7 @@ OpenPage = Callable[..., Page]
 RunAt = Callable[..., str]
 
 
+@pytest.mark.release
 def test_a_branch_is_created_compared_and_shared_by_keyboard(
     open_page: OpenPage, run_at: RunAt
 ) -> None:

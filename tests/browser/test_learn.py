@@ -77,6 +77,7 @@ def test_lesson_can_be_completed_left_for_the_workbench_and_resumed(open_page: O
     expect(page.get_by_role("link", name=re.compile("A quorum is lost.*done"))).to_be_visible()
 
 
+@pytest.mark.release
 def test_a_split_ring_and_a_question_fit_a_dark_phone(open_page: OpenPage) -> None:
     page = open_page("/learn", viewport={"width": 360, "height": 740}, color_scheme="dark")
     link = page.get_by_role("link", name=re.compile("A partition"))
@@ -186,6 +187,7 @@ def test_lesson_step_shows_its_highlighted_panels(open_page: OpenPage, tmp_path:
     expect(card.get_by_role("button", name="Crash")).to_be_enabled()
 
 
+@pytest.mark.release
 def test_story_can_be_edited_in_place_and_shared(
     open_page: OpenPage, run_at: Callable[..., str]
 ) -> None:

@@ -61,6 +61,7 @@ def address(tmp_path: Path) -> Iterator[str]:
         yield found
 
 
+@pytest.mark.release
 def test_students_vote_by_phone_and_open_the_lesson_from_a_short_link(
     open_page: OpenPage, address: str
 ) -> None:

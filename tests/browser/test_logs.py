@@ -154,6 +154,7 @@ def test_a_dropped_log_explains_lost_points_within_two_clicks(
     expect(viewer.get_by_role("alert")).to_have_count(0)
 
 
+@pytest.mark.release
 def test_a_lost_check_opens_the_replay_at_its_tick(page: Page, graded: str) -> None:
     visit(page, f"{graded}?submission=2")
     read = page.locator("li", has=page.locator('[data-check="read.3.1"]'))
@@ -235,6 +236,7 @@ def a_replay_is_played_and_paused(page: Page) -> None:
     expect(page.get_by_role("button", name="Play from here")).to_be_visible()
 
 
+@pytest.mark.release
 def test_single_log_is_graded_as_the_guessed_or_a_chosen_scenario(
     open_page: OpenPage, perfect: Logs
 ) -> None:
@@ -406,6 +408,7 @@ def test_markup_in_logs_is_shown_as_text(page: Page, perfect: Logs) -> None:
     expect(page).not_to_have_title(re.compile("owned"))
 
 
+@pytest.mark.release
 def test_class_table_can_be_sorted_and_filtered_and_links_to_submissions(
     open_page: OpenPage, perfect: Logs, student: Logs
 ) -> None:

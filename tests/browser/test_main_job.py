@@ -53,6 +53,7 @@ def test_dropped_conf_runs_to_its_verdict(open_page):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_an_early_grade_that_arrives_late_does_not_replace_the_verdict(open_page):
     page = open_page("/", **STILL)
     page.evaluate(HOLD_EARLY_GRADES)
@@ -179,6 +180,7 @@ def test_crashing_two_replicas_exceeds_a_limit_and_why_names_the_crashes(open_pa
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_events_link_to_their_tick_and_cause(open_page, post):
     run = post("/runs", {"scenario": "read", "tick": 260, "paused": True})["id"]
     page = open_page(f"/runs/{run}", color_scheme="dark", **STILL)

@@ -249,6 +249,7 @@ def test_views_are_saved_as_images(open_page: OpenPage, read: str) -> None:
         assert save("This view as PNG", f"{tab}.png").startswith(b"\x89PNG")
 
 
+@pytest.mark.release
 def test_message_view_is_accessible_also_on_a_phone(page: Page, read: str) -> None:
     visit(page, f"{read}?tick=240&tab=messages&why=operation%3D103")
     expect(explanation(page).get_by_text("root cause").first).to_be_visible()

@@ -4,6 +4,7 @@ import json
 import re
 from pathlib import Path
 
+import pytest
 from playwright.sync_api import expect
 from tests.browser.diagnostics import serving
 from tests.grading.submissions.test_current_grade import DETECTOR, SENDS
@@ -13,6 +14,7 @@ from ringscope.benchmarks.browser import ask
 from .test_access import serious
 
 
+@pytest.mark.release
 def test_advice_updates_on_each_save_and_opens_the_run_at_the_relevant_tick(
     open_page, tmp_path: Path
 ) -> None:

@@ -159,6 +159,7 @@ def test_search_dialog_stays_usable_when_a_tablet_is_rotated(
             expect(page.locator("dialog")).to_have_count(0)
 
 
+@pytest.mark.release
 def test_served_node_is_drawn_with_its_output_and_graded(
     open_page: OpenPage, tmp_path: Path
 ) -> None:

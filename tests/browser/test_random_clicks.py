@@ -106,6 +106,7 @@ def watch_for_problems(page: Page) -> list[str]:
 
 @pytest.mark.parametrize("seed", SEEDS)
 @pytest.mark.parametrize("name", RUNS)
+@pytest.mark.release
 def test_random_clicks_raise_no_exception_and_get_no_refusal(open_page, run_at, name, seed):
     # Pytest shows what is printed for every kind of failure, also for one in a fixture.
     print(f"To repeat: RINGSCOPE_CLICKS={seed}:{MOVES} pytest {THIS_FILE} -k {name}-{seed}")

@@ -90,6 +90,7 @@ def test_each_side_of_a_partition_has_its_own_ring_until_healed(page, split):
     expect(status(page)).to_contain_text("answers about coffee that contradict each other")
 
 
+@pytest.mark.release
 def test_why_shows_the_run_beside_the_run_without_the_cause(page, split):
     visit(page, f"{split}?tick=200")
     opener = page.locator("[data-transaction][data-tone=bad]").get_by_role("button", name="Why?")

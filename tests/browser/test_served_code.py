@@ -101,6 +101,7 @@ def test_grade_warns_if_an_upload_replaces_a_course_scenario(start):
     start.unroute_all(behavior="wait")
 
 
+@pytest.mark.release
 def test_the_result_names_the_version_and_says_when_the_file_no_longer_loads(browser, tmp_path):
     (file := tmp_path / "mine.py").write_text(NODE)
     reference = f"mine@{sha256(NODE.encode()).hexdigest()[:12]}"

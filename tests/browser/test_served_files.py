@@ -78,6 +78,7 @@ def test_link_to_another_version_of_a_served_node_offers_the_current_code(
     expect(page.get_by_role("group", name="Ring at tick 5")).to_be_visible()
 
 
+@pytest.mark.release
 def test_store_exercise_can_be_completed_step_by_step(open_page: OpenPage, file: Path) -> None:
     file.write_text(solved("store", 0), "utf-8")
     page = open_page("/learn")

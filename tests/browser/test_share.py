@@ -31,6 +31,7 @@ def link(page: Page, label: str) -> str:
     return page.get_by_label(re.compile(label)).input_value()
 
 
+@pytest.mark.release
 def test_shared_link_opens_the_same_tick_and_recreates_a_deleted_run(
     open_page: OpenPage, run_at: RunAt, address: str
 ) -> None:

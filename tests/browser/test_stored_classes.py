@@ -16,6 +16,7 @@ def address(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
         yield found
 
 
+@pytest.mark.release
 def test_a_class_is_opened_and_deleted_with_the_keyboard(
     open_page: Callable[..., Page], address: str
 ) -> None:

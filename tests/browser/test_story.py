@@ -132,6 +132,7 @@ def test_story_shows_the_outcome_before_marking_the_right_answer(
         {"color_scheme": "dark", "viewport": {"width": 390, "height": 844}, **STILL},
     ],
 )
+@pytest.mark.release
 def test_story_has_no_serious_accessibility_violations(
     open_page: OpenPage, run_at: RunAt, look: dict[str, object]
 ) -> None:

@@ -97,6 +97,7 @@ def test_swagger_grades_a_log(swagger):
 
 
 @each_variant
+@pytest.mark.release
 def test_swagger_starts_a_run_adds_a_fault_and_reads_the_result(swagger, variant):
     started = try_out(swagger, "POST /api/runs", **variant).json()
     assert started["state"] == "paused"  # So the user can take any time for the next step.

@@ -65,6 +65,7 @@ def test_hunt_without_a_finding_reports_how_much_was_searched(invoke: Invoke) ->
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_hunt_uses_the_given_rules(invoke: Invoke) -> None:
     words = "--faults", "stranded", "--schedules", "16", "--jobs", "1", "--json"
     assert "RULES: 6\n" in json.loads(invoke("hunt", "--rules", "6", *words).stdout)["conf"]

@@ -114,6 +114,7 @@ EXAMPLES = [
 
 
 @pytest.mark.posix("C++")
+@pytest.mark.release
 def test_each_kind_of_sentence_occurs_in_a_run_and_is_true(tmp_path):
     codes = {}
     for name in {*SEEDS, *(example[0] for example in EXAMPLES)}:

@@ -204,6 +204,7 @@ def finding(source: rs.Scenario | str, schedules: int = 200, **options: object):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_the_search_shows_a_stale_read_at_level_one() -> None:
     assert not violated(rs.load("stale-read"))
     found, (write, read), why = finding("stale-read")
@@ -217,6 +218,7 @@ def test_the_search_shows_a_stale_read_at_level_one() -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_the_search_shows_quorum_reads_that_go_back_without_read_repair() -> None:
     assert not violated(rs.load("no-read-repair"))
     found, operations, why = finding("no-read-repair", seed=5)
@@ -253,6 +255,7 @@ SHOWN_BY = {
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("mistake", SHOWN_BY)
 def test_the_search_finds_a_planted_mistake(mistake: str) -> None:
     plan = RandomSchedules(scenario(mistake=mistake))

@@ -101,6 +101,7 @@ def test_kernels_compile_with_a_notice_once_and_again_after_an_edit(copy, result
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     "trouble",
     [
@@ -162,6 +163,7 @@ def test_numba_cache_dir_chooses_the_cache_folder(
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.skipif(extension.installed() is None, reason="no extension can be built here")
 def test_the_extension_needs_no_numba_is_built_once_and_is_never_stale(
     result: Result, copy: Path, monkeypatch: pytest.MonkeyPatch
@@ -249,6 +251,7 @@ from ringscope import hunt
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_setup_compiles_the_kernels_of_every_fault() -> None:
     done = subprocess.run([sys.executable, "-c", EVERY_FAULT], capture_output=True, text=True)
     assert done.returncode == 0, f"add this call to precompile.py: {done.stderr}"

@@ -133,6 +133,7 @@ def without(tmp_path):
 
 @needs_numba
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.posix("symbolic links")
 @pytest.mark.parametrize("name", NEEDED_NAMES + OPTIONAL_NAMES)
 def test_without_a_private_name_numba_still_compiles_and_caches(name, without):

@@ -28,6 +28,8 @@ CORRECTED = {
         "ringscope grade read --node my-mp2/ -> exit code: was 0, is 1",
     ],
 }
+#: Each of these takes as long as many other examples together.
+LONG_EXAMPLES = ("lessons/detective.toml", "benchmark/backup.py")
 NEEDS_BASH = pytest.mark.posix("bash")
 
 pytestmark = pytest.mark.slow
@@ -42,6 +44,8 @@ def source(tmp_path_factory):
 def as_parameter(example: str):
     """A page starts many processes, and `test_manuals.py` runs today's pages in the slow lane."""
     marks = [NEEDS_BASH, pytest.mark.release] if example.endswith(PAGE_SUFFIXES) else []
+    if example.endswith(LONG_EXAMPLES):
+        marks.append(pytest.mark.release)
     return pytest.param(example, marks=marks)
 
 
@@ -62,6 +66,7 @@ def test_every_example_of_the_release_is_recorded(source):
 
 
 @NEEDS_BASH
+@pytest.mark.release
 def test_a_new_refusal_is_noticed_behind_a_pipe_and_in_python(tmp_path):
     page = tmp_path / "page.md"
     page.write_text(

@@ -323,6 +323,7 @@ def test_too_hard_message_names_the_overlapping_operations_and_gives_advice(monk
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("ended", [3, None])
 def test_a_wrong_answer_of_a_queue_is_found_after_seven_overlapping_writes(ended):
     operations = operations_of(
@@ -363,6 +364,7 @@ def test_few_model_states_are_cached_and_the_rest_are_recomputed():
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_search_of_a_correct_queue_decides_every_history():
     node = str(Path(__file__).with_name("one_queue.py"))
     result = CliRunner().invoke(

@@ -385,6 +385,7 @@ ABD_AS_A_STORE = (
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("source", [ABD, ABD_AS_A_STORE], ids=["lin-kv", "puts"])
 def test_hunt_finds_nothing_in_the_abd_register(source):
     assert [*rs.hunt(scenario_of(from_source("abd", source)), schedules=48)] == []

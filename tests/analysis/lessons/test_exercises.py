@@ -52,6 +52,7 @@ def test_the_example_and_the_solution_pass_all_steps(node: str) -> None:
     ("node", "step"), [(node, step) for node in STEPS for step in range(1, len(STEPS[node]))]
 )
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_step_needs_its_own_solution_but_no_later_solution(node: str, step: int) -> None:
     assert not check(node, step, solved(node, step - 1)).passed
     result = check(node, step, solved(node, step))

@@ -139,6 +139,7 @@ def test_peers_start_together_if_the_node_assumes_reliable_links():
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("base", "assumptions"),
     [
@@ -163,6 +164,7 @@ def test_allow_list_may_contain_spaces():
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_finding_names_the_required_fault_that_the_node_allows():
     [found] = rs.hunt(assuming(replace(RELIABLE, duplication=True)), schedules=40)
     assert found.needs[0] == "duplication"

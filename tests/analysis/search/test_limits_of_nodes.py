@@ -57,6 +57,7 @@ def fault_free_swarms(schedules, count):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("condition", "peers"), [("1", 5), ("'minority'", 3)])
 def test_hunt_finds_that_a_single_server_does_not_tolerate_a_crash(condition, peers):
     source = SERVER.replace("tolerates = 0", f"tolerates = {condition}")

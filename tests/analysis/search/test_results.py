@@ -47,6 +47,7 @@ def test_first_finding_of_a_wrong_store_is_a_bug_within_the_assignment(old, new,
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_correct_store_has_only_findings_beyond_the_assignment():
     result = shell("hunt", write_store(), "--jobs", "1", "--json")
     found = json.loads(result.stdout)

@@ -77,6 +77,7 @@ def test_injected_action_is_worded_with_you_and_a_scenario_line_is_quoted():
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("planted", "check", "mechanism"),
     [

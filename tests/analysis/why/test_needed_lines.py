@@ -138,6 +138,7 @@ def needed_lines(seed):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_each_fault_that_an_outcome_needs_is_named():
     needed = [(seed, *pair) for seed in range(1020, 1030) for pair in needed_lines(seed)]
     assert len(needed) > 16

@@ -9,6 +9,7 @@ from ringscope.simulation.faults.peers import Fail
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_root_causes_in_random_runs_are_confirmed_by_independent_reruns() -> None:
     checked = [answer for seed in range(8) for answer in check_answers_of_run(seed, 7)]
     assert [answer.explanation for answer in checked if not answer.is_true] == []

@@ -54,6 +54,7 @@ PHASES = [(5, 90), (98, 102), (140, 330)]
 
 
 @pytest.mark.parametrize(("name", "ticks"), [*zip(COURSE, cycle(PHASES))], ids=str)
+@pytest.mark.release
 def test_built_in_store_is_never_broken(name, ticks):
     random, results = Random(f"{name} {ticks}"), Counter()
     key = RunInputs.of(rs.load(name)).tested_key or "key"

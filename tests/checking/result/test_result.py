@@ -101,6 +101,7 @@ def test_copies_that_differ_after_racing_updates_are_no_bug_without_versions():
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_the_search_finds_no_bug_in_the_example_store():
     findings = rs.hunt(rs.load("store"), schedules=150, findings=2)
     assert {finding.verdict.cause for finding in findings} <= {"data", "wrong-answer", "guarantee"}

@@ -28,6 +28,7 @@ def advice(tmp_path: Path, text: str):
     return cause, line.strip()
 
 
+@pytest.mark.release
 def test_advice_leads_step_by_step_from_the_detector_skeleton(tmp_path):
     steps = [advice(tmp_path, text) for text in (DETECTOR, SENDS, HEARS)]
     assert [(cause.link, cause.kind, line) for cause, line in steps] == [
@@ -81,6 +82,7 @@ def test_grade_command_begins_with_the_advice(tmp_path, monkeypatch):
     assert "singlefailure 0/30" in " ".join(output.split())
 
 
+@pytest.mark.release
 def test_why_command_gives_the_same_advice_as_the_current_grade(tmp_path):
     cause, _ = advice(tmp_path, SENDS)
     words = ["why", "singlefailure", "--node", str(tmp_path / "mine.py"), "--check", "single.join"]
@@ -102,6 +104,7 @@ def test_server_updates_the_current_grade_on_each_save(tmp_path):
         assert client.get("/api/nodes/raft/standing").status_code == 404
 
 
+@pytest.mark.release
 def test_saving_a_file_again_cancels_the_grading_in_progress(tmp_path, monkeypatch):
     (file := tmp_path / "mine.py").write_text(DETECTOR, "utf-8")
     with application(Config(tmp_path / "instance", files=(file,))) as client:

@@ -193,6 +193,7 @@ def _without_mp1(folder: Path) -> Path:
     return folder
 
 
+@pytest.mark.release
 def test_a_store_needs_no_mp1_on_a_built_in_membership(invoke: Invoke, tmp_path: Path) -> None:
     store = _without_mp1(tmp_path / "repo/mp2")
     for file in edited(tmp_path / "repo/mp1").glob("MP2Node.*"):

@@ -90,6 +90,7 @@ def test_longer_run_of_a_changed_application_earns_no_points(invoke: Invoke, min
         ([REWRITES_DRIVER], "Not decided", "undecided", "unconfirmed"),
     ],
 )
+@pytest.mark.release
 def test_all_surfaces_agree_on_an_obstacle(invoke, mine, insertions, word, verdict, state) -> None:
     insert(mine, *insertions)
     result = invoke("grade", "singlefailure", "--node", "mine")
@@ -137,6 +138,7 @@ def test_own_framework_with_its_own_scenario_format_is_an_obstacle(invoke, tmp_p
 
 
 @pytest.mark.parametrize("is_in_driver", [False, True])
+@pytest.mark.release
 def test_failed_live_run_names_a_change_only_if_it_used_it(invoke, mine, is_in_driver) -> None:
     if is_in_driver:
         insert(mine, REWRITES_DRIVER)

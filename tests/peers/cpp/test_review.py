@@ -24,6 +24,7 @@ def test_review_of_the_sample_solution_finds_only_a_missing_return() -> None:
     assert not review.hand_in
 
 
+@pytest.mark.release
 def test_solution_with_a_missing_include_runs_with_a_warning(
     invoke: Invoke, tmp_path: Path
 ) -> None:

@@ -53,6 +53,7 @@ def failures(folder: Path, key: str, more: str = "") -> list[NodeFailed]:
     return events_of(scenario_of(folder, f"AT 55 CREATE {key} 1\n{more}", 120), NodeFailed)
 
 
+@pytest.mark.release
 def test_a_flood_is_named_with_the_message_that_multiplies(flood: Path) -> None:
     current_grade = current_grade_of(node_code(flood))
     cause, line = current_grade.next, line_of(flood, "for (auto &to", "MP1Node.cpp")

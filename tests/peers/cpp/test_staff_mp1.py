@@ -21,6 +21,7 @@ STORE = {
 
 @NEEDS_MAKE
 @pytest.mark.parametrize("has_own_table", [False, True])
+@pytest.mark.release
 def test_an_mp1_that_leaves_the_member_list_empty_is_refused(invoke, has_own_table):
     for folder in SOLUTION, SOLUTION.with_name("own"):
         shutil.copytree(folder, "skeleton", dirs_exist_ok=True)

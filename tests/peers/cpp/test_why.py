@@ -29,6 +29,7 @@ def checked(explanation, run):
     return explanation
 
 
+@pytest.mark.release
 def test_no_answer_about_a_random_run_has_a_false_fact():
     assert [false for some in check_facts("C++", 0, Counter()) for false in some] == []
 

@@ -49,6 +49,7 @@ ROLL_CALL = MembershipProtocol(
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_a_third_party_membership_protocol_gets_full_marks_in_the_read_scenario(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:

@@ -48,6 +48,7 @@ ALL_HOLD = dict.fromkeys(("code", "completeness", "accuracy", "agreement"), "hol
 
 
 @pytest.mark.parametrize("timeout", [3, 25])
+@pytest.mark.release
 def test_deadlines_adapt_to_the_measured_timeout_of_a_detector(example, timeout):
     scenario = rs.load(example(("0.3, 3.0", f"0.3, {timeout}")))
     pace = scenario.code.pace
@@ -56,6 +57,7 @@ def test_deadlines_adapt_to_the_measured_timeout_of_a_detector(example, timeout)
     assert verdicts(scenario) == ALL_HOLD
 
 
+@pytest.mark.release
 def test_timeouts_shorter_than_a_tick_get_shorter_ticks(example):
     scenario = rs.load(example(("0.3, 3.0", "0.02, 0.07")))
     assert (scenario.capabilities.tick_ms, verdicts(scenario)) == (10, ALL_HOLD)
@@ -135,6 +137,7 @@ def test_the_search_finds_the_bug_of_the_example(example):
     assert (finding.broken.property, verbs) == ("completeness", ["FAIL", "RESTART"])
 
 
+@pytest.mark.release
 def test_the_search_finds_nothing_in_the_fixed_example(example):
     scenario = rs.load(example((BUG, 'beat > known["beat"]')), allow="all")
     assert [*hunt(RandomSchedules(scenario), schedules=24)] == []

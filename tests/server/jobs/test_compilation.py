@@ -67,6 +67,7 @@ def is_compiling(server):
     return "compiling" in call(server, "/health").json()
 
 
+@pytest.mark.release
 def test_a_small_run_starts_at_once_and_a_large_one_after_compiling(server, new_server):
     with ThreadPoolExecutor() as pool:
         large = [pool.submit(start, new_server, f"MAX_NNB: {size}\n", 1) for size in (21, 300)]

@@ -63,6 +63,7 @@ def page(session: Session, first: int, until: int, trace: bool, **limits: int) -
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_tasks_have_the_same_results_in_a_worker_process(small: Session, large: Session) -> None:
     inputs = small.inputs
     all_tasks: list[Task[bytes]] = [

@@ -18,6 +18,7 @@ pytestmark = pytest.mark.slow
 
 
 @pytest.mark.parametrize("host", ["", "Host: balancer.example:5000\r\n"])
+@pytest.mark.release
 def test_the_health_probe_needs_no_known_host(server, host):
     with socket.create_connection(("127.0.0.1", urlsplit(server.url).port), PATIENCE) as probe:
         probe.sendall(f"GET /healthz HTTP/1.0\r\n{host}\r\n".encode())

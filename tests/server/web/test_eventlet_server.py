@@ -48,6 +48,7 @@ def simulate(program: str, error: str, folder: Path) -> subprocess.CompletedProc
     return subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=PATIENCE)
 
 
+@pytest.mark.release
 def test_server_survives_too_many_open_files_and_streams_short_lines_at_once(
     tmp_path: Path,
 ) -> None:
@@ -57,6 +58,7 @@ def test_server_survives_too_many_open_files_and_streams_short_lines_at_once(
 
 
 @pytest.mark.parametrize("error", ["EBADF", pytest.param("EINVAL", marks=pytest.mark.release)])
+@pytest.mark.release
 def test_process_exits_when_the_server_stops_accepting_connections(
     tmp_path: Path, error: str
 ) -> None:
@@ -65,6 +67,7 @@ def test_process_exits_when_the_server_stops_accepting_connections(
     assert "ringscope: the server no longer accepts connections" in done.stderr
 
 
+@pytest.mark.release
 def test_large_cookies_are_accepted_up_to_the_limit(tmp_path: Path) -> None:
     with serving(tmp_path / "instance") as server:
         for size, status in (9_000, 200), (65_000, 200), (66_000, 431), (150_000, 431):

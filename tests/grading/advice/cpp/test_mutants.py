@@ -177,6 +177,7 @@ MUTANTS = [
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @needs_posix
 @needs_make
 @pytest.mark.parametrize(("assignment", "operator", "change", "is_correct"), MUTANTS)

@@ -185,6 +185,7 @@ def test_book_keeps_its_edition_after_its_options_are_deleted():
     assert 'edition = "2014"' in (BOOK / "assignment.toml").read_text("utf-8").splitlines()
 
 
+@pytest.mark.release
 def test_new_book_takes_the_edition_from_the_script_and_an_existing_book_keeps_its_own():
     name = download(ann=PERFECT, bob=WEAK)
     written(Path("mp2"), {"driver.sh": DRIVER + "kill -SEGV $$\n"})

@@ -108,6 +108,7 @@ def test_store_that_crashes_after_the_last_tick_gets_no_points(invoke: Invoke, s
     assert lines[-1].endswith("create crashes in every run.")
 
 
+@pytest.mark.release
 def test_json_keeps_its_fields_and_has_the_official_points(invoke: Invoke, store: Path) -> None:
     [passed] = map(json.loads, grade(invoke, "create", "--json")[1])
     edited(store, *FREES_MEMBER)
@@ -151,6 +152,7 @@ def test_late_crash_in_only_the_live_run_fails_with_full_points(invoke: Invoke, 
     assert grade_as_json(invoke, "singlefailure", "--node", "mine") == ("failed", "code", 30)
 
 
+@pytest.mark.release
 def test_solution_that_fills_the_network_fails_and_the_sending_line_is_named(
     invoke: Invoke, mp1: Path, monkeypatch
 ) -> None:
@@ -376,6 +378,7 @@ def test_interrupted_confirmation_is_no_pass(invoke: Invoke, mp1: Path, monkeypa
     assert (code, json.loads(line)["verdict"]) == (130, "undecided")
 
 
+@pytest.mark.release
 def test_server_confirms_in_the_background_and_follows_saves(tmp_path: Path, store: Path) -> None:
     with application(Config(tmp_path / "instance", files=(store,))) as client:
 

@@ -184,6 +184,7 @@ def no_valgrind(monkeypatch: pytest.MonkeyPatch) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.usefixtures("no_valgrind")
 @pytest.mark.parametrize(
     ("edits", "scenario", "line"),
@@ -250,6 +251,7 @@ def test_harmless_memory_errors_do_not_displace_a_logic_bug(tmp_path: Path) -> N
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_failure_without_a_sign_of_memory_trouble_needs_no_further_build(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -293,6 +295,7 @@ def test_memcpy_is_oversized_only_if_it_exceeds_an_integer(call: str, is_oversiz
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("valgrind"), reason="needs valgrind")
 def test_error_that_begins_at_the_broken_step_leads_without_a_repair(tmp_path: Path) -> None:
     folder = edited(mp1_with_framework(tmp_path / "mine"), *LOGS_ERASED_ENTRY)

@@ -116,6 +116,7 @@ def test_code_that_exceeds_a_live_limit_passes_with_a_warning(tmp_path, statemen
     assert "bug" not in current_grade.result.line.text
 
 
+@pytest.mark.release
 def test_report_on_a_chatty_store_passes_and_keeps_the_reason(invoke: Invoke, tmp_path) -> None:
     line = line_of(store_that(tmp_path / "mine", BRIEFLY_CHATTY), "i < 300")
     code, report = grade(invoke)

@@ -93,6 +93,7 @@ def test_missing_mp1_is_blamed_instead_of_the_store(mp1):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_grade_book_marks_use_of_the_staff_mp1_and_regrades_when_the_mp1_changes():
     def book(*options: str) -> list[tuple[str, str | None]]:
         reported.append(invoke("grade-program", "class", "--book", "book", *options).stderr)
