@@ -113,7 +113,8 @@ def test_code_that_exceeds_a_live_limit_passes_with_a_warning(tmp_path, statemen
     assert [warning.id for warning in current_grade.warnings] == [defect]
     assert [scenario.points for scenario in current_grade.scenarios] == [7]
     assert "no complete live run" in current_grade.result.line.text
-    assert "bug" not in current_grade.result.line.text
+    assert "has not looked for damaged keys" in current_grade.result.line.text
+    assert "a bug" not in current_grade.result.line.text
 
 
 @pytest.mark.release
