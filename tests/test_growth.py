@@ -107,6 +107,7 @@ def test_checking_many_concurrent_reads_takes_linear_time():
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(
     ("lines", "before"), [(["UPDATE k w"], "AT 18 DROP 1\n"), (["UPDATE k w", "CREATE k x"], "")]
 )

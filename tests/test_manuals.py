@@ -20,8 +20,15 @@ ROOT = Path(__file__).parent.parent
 DOCS = ROOT / "docs"
 PAGES = [page.relative_to(ROOT) for page in sorted([*ROOT.glob("*.md"), *DOCS.rglob("*.md")])]
 TEXTS = {page: (ROOT / page).read_text("utf-8") for page in PAGES}
-#: The examples of these pages grade C++, grade a class or search for many seconds.
-LONG_PAGES = ("your-own-mp2.md", "grade-a-class.md", "program.md", "search.md")
+#: The examples of these pages grade C++, grade a class, sweep or search for many seconds.
+LONG_PAGES = (
+    "your-own-mp2.md",
+    "grade-a-class.md",
+    "lock.md",
+    "measure.md",
+    "program.md",
+    "search.md",
+)
 EXAMPLES = runpy.run_path(str(DOCS / "tools/examples.py"))
 
 

@@ -81,6 +81,7 @@ def test_each_slow_test_is_in_exactly_one_shard(run):
     assert run("--shard=3/2").returncode == pytest.ExitCode.USAGE_ERROR
 
 
+@pytest.mark.release
 def test_cases_outside_the_sample_run_in_the_release_lane(run, tmp_path):
     code = "@pytest.mark.slow\n@pytest.mark.parametrize('n', range(7))\ndef test_many(n): pass"
     (tmp_path / "tests/test_cases.py").write_text(f"import pytest\n{code}")

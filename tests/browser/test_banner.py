@@ -71,6 +71,7 @@ def test_banner_and_grade_are_legible_and_the_ring_does_not_move(
 
 
 @pytest.mark.parametrize(("scenario", "lines", "outcome"), FAULTS.values(), ids=FAULTS)
+@pytest.mark.release
 def test_grade_panel_agrees_with_the_result(page, run_at, scenario, lines, outcome):
     open_tick(page, run_at(700, f"{scenario}\n{lines}\n", "read"), 699)
     panel = part(page, "grade")

@@ -130,6 +130,7 @@ def test_each_statement_is_true_and_all_interfaces_give_one_result(
 
 
 @pytest.mark.parametrize("store", as_parameters(list_stores_of_course_page()))
+@pytest.mark.release
 def test_course_page_gives_the_result_of_ringscope_grade(browser, tmp_path, store):
     code = store.write(tmp_path)
     if store.is_cpp:

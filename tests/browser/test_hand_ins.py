@@ -89,6 +89,7 @@ def points_for_canvas(page: Page) -> dict[str, str]:
     return {row["Student"]: row["MP2 (5)"] for row in rows}
 
 
+@pytest.mark.release
 def test_hand_in_shows_its_changes_and_is_withdrawn(
     page: Page, open_class: Callable[..., None]
 ) -> None:

@@ -90,6 +90,7 @@ def result(copy: Path, monkeypatch: pytest.MonkeyPatch) -> Result:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 def test_kernels_compile_with_a_notice_once_and_again_after_an_edit(copy, result) -> None:
     notice = "Compiling the simulation, for the first run only. This may take a minute."
     shown = [line for line in result(AT_A_TERMINAL, step=1, times=2).splitlines() if line.strip()]

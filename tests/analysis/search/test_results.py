@@ -34,6 +34,7 @@ def shell(*words: str):
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("old", "new", "cause"), [
     pytest.param(REPAIR, "in list(self.store.items())[:2]:", "bug", marks=pytest.mark.release),
     ("QUORUM = 2", "QUORUM = 1", "points"),

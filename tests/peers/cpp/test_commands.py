@@ -105,6 +105,7 @@ def test_a_source_file_stands_for_its_folder(invoke: Invoke, tmp_path: Path, mon
     assert Path("runs/mine/dbg.log").is_file()
 
 
+@pytest.mark.release
 def test_a_repository_gets_the_points_of_both_assignments(invoke: Invoke, tmp_path: Path) -> None:
     edited(tmp_path / "repo/part2/mp2")
     edited(tmp_path / "repo/part2/mp2/backup")

@@ -130,6 +130,7 @@ def test_why_shows_the_sending_line_the_output_and_seconds(example):
     assert "vm03.example.org has failed" in repr(result)
 
 
+@pytest.mark.release
 def test_the_search_finds_the_bug_of_the_example(example):
     scenario = rs.load(example(), allow="restarts")
     [finding] = hunt(RandomSchedules(scenario, faults=["crash", "rejoin", "swarm"]), schedules=60)

@@ -293,6 +293,7 @@ def test_an_example_node_passes_its_behaviour_checks(example: str, check: Promis
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("example", "check", "right", "wrong"), BUGS)
 def test_a_planted_bug_makes_an_example_node_fail_its_behaviour_check(
     example: str, check: Promise, right: str, wrong: str

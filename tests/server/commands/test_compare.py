@@ -138,6 +138,7 @@ def test_checks_with_different_points_are_listed(client: FlaskClient) -> None:
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.usefixtures("all_processes")
 def test_large_runs_are_compared_in_worker_processes(
     client: FlaskClient, monkeypatch: pytest.MonkeyPatch

@@ -243,6 +243,7 @@ def assert_step(folder: Path, file: str, case: str, words: str, line: str) -> No
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("case", IN_MP1)
 def test_advice_names_the_first_broken_step_of_a_heartbeat(tmp_path, case):
     words, line, *changes = IN_MP1[case]

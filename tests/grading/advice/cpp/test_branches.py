@@ -84,6 +84,7 @@ IN_MP2 = {
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize("mistake", IN_MP1)
 def test_advice_names_the_faulty_branch_of_an_mp1(tmp_path: Path, mistake: str) -> None:
     words, line, *changes = IN_MP1[mistake]

@@ -382,6 +382,7 @@ WHAT = ["logs", pytest.param("programs", marks=NEEDS_MAKE)]
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.parametrize(("what", "way", "seeds"), [
     ("logs", "shell", range(10)), ("logs", "library", range(10, 20)), ("logs", "REST", [20, 21]),
     pytest.param("programs", "shell", range(3), marks=NEEDS_MAKE),

@@ -37,6 +37,7 @@ def read_header():
     return (BOOK / "canvas.csv").read_text("utf-8").splitlines()[0].split(",")[3:]
 
 
+@pytest.mark.release
 def test_staff_mp1_counts_until_its_line_is_deleted_and_then_the_warning_stays():
     written(Path("mp2"), {"MP1Node.cpp": "", "MP1Node.h": ""})
     name = download(ann=PERFECT, bob=PERFECT | BROKEN_MP1)

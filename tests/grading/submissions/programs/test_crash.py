@@ -37,6 +37,7 @@ int main(int count, char **words) {
 
 
 @pytest.mark.slow
+@pytest.mark.release
 @pytest.mark.skipif(not shutil.which("g++"), reason="g++ is not installed")
 def test_crash_report_names_the_students_line_and_omits_harmless_errors(
     sandboxes: Sandboxes, tmp_path: Path
