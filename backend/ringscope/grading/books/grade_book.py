@@ -404,7 +404,7 @@ def _student_of(grade: ProgramGrade, hand_ins: tuple[int, ...]) -> Student:
 def _as_log_set(grade: ProgramGrade) -> GradedLogSet:
     verdict = None
     if not grade.passed and all(check.passed for check in grade.checks):
-        problem = "a run has crashed or shown a bug"
+        problem = "at least one run has not passed"
         if grade.total.min < grade.total.max:
             problem = "another run has lost points"
         reason = f"The run that is used for the grade has full marks, but {problem}."
